@@ -24,6 +24,7 @@
 //! `commands/orders` applies the commands to it.
 
 mod command;
+mod event;
 mod exchange;
 mod id;
 mod instructions;
@@ -37,13 +38,14 @@ mod tests;
 pub use self::command::{
     Contact, LegExchange, LegPlaces, LegStep, NewLeg, NewOrder, NewPayment, OrderCommand, Report, TaskId,
 };
+pub use self::event::{Event, RefundAnswer};
 pub use self::exchange::{Exchange, ExchangeAnswer, ExchangeState};
 pub use self::id::OrderId;
 pub use self::instructions::Instruction;
 pub use self::leg::{Leg, LegReply, PinAttempt};
 pub use self::order::{
-    Cancellation, CancellationState, Event, LegProgress, Order, OrderLeg, OrderStatus, Payment, PaymentState, Refund,
-    RefundAnswer, RefundPurpose, RefundState,
+    Cancellation, CancellationState, LegProgress, Order, OrderLeg, OrderStatus, Payment, PaymentState, Refund,
+    RefundPurpose, RefundState,
 };
 pub use self::record::{
     Attention, DueTask, ExchangeRecord, LATE_MINUTES, LegRecord, LegReplyView, LegView, OrderRecord, OrderView,

@@ -4,7 +4,8 @@
 //! Events are reports of a worker or requests of the buyer. They may arrive late, twice or out of order, so each one is
 //! applied only if it still moves the order forward, and is ignored otherwise.
 
-use super::exchange::{Exchange, ExchangeAnswer, ExchangeState};
+use super::event::{Event, RefundAnswer};
+use super::exchange::{Exchange, ExchangeState};
 use crate::mutant::mutant;
 
 /// State of an order. The numbers are stored.
@@ -170,118 +171,6 @@ pub enum CancellationState {
     /// Nothing was cancelled: the order was aborted before, or the venue refused, for instance because a visitor had
     /// been admitted.
     Void = 2,
-}
-
-/// Something that happened to an order.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Event {
-    /// A venue holds the places of a leg.
-    LegHeld {
-        /// Index of the leg.
-        leg: u16,
-        /// Total in minor units.
-        total: i64,
-    },
-    /// The buyer begins to pay.
-    PaymentRequested {
-        /// Amount in minor units.
-        amount: i64,
-    },
-    /// A payment was read at its provider.
-    PaymentRead {
-        /// Index of the payment.
-        payment: u16,
-        /// Its state.
-        state: PaymentState,
-        /// The amount that is authorised or captured, in minor units.
-        amount: i64,
-    },
-    /// The provider refused to capture a payment, and will always refuse.
-    CaptureDeclined {
-        /// Index of the payment.
-        payment: u16,
-    },
-    /// An order without a price is confirmed.
-    ConfirmedFree,
-    /// A venue answered an instruction for a leg.
-    LegAnswered {
-        /// Index of the leg.
-        leg: u16,
-        /// The answer.
-        reply: super::LegReply,
-    },
-    /// A venue has not answered for two minutes while the legs were being pinned.
-    PinningTimedOut,
-    /// The buyer releases the order.
-    Released,
-    /// The time to pay is over.
-    Lapsed,
-    /// An hour has passed since the time to pay was over, so a payment no longer counts.
-    LateTimeOver,
-    /// The buyer or the staff cancel a leg or some of its lines.
-    CancellationRequested {
-        /// Index of the leg.
-        leg: u16,
-        /// The lines; empty for all.
-        lines: Vec<u16>,
-        /// Whether staff request it.
-        by_staff: bool,
-    },
-    /// The buyer or the staff exchange the places of a leg.
-    ExchangeRequested {
-        /// Index of the leg.
-        leg: u16,
-    },
-    /// A venue answered an exchange.
-    ExchangeAnswered {
-        /// Index of the exchange.
-        exchange: u16,
-        /// What the buyer had paid for it when the venue answered, in minor units.
-        paid: i64,
-        /// The answer.
-        answer: ExchangeAnswer,
-    },
-    /// The time to pay the difference in price of an exchange is over.
-    ExchangeExpired,
-    /// A venue has cancelled the lines of a cancellation.
-    LegCancelled {
-        /// Index of the cancellation.
-        cancellation: u16,
-        /// What the lines had cost, in minor units.
-        worth: i64,
-    },
-    /// A venue refused a cancellation.
-    CancellationRefused {
-        /// Index of the cancellation.
-        cancellation: u16,
-    },
-    /// A venue has cancelled visits by itself.
-    VenueCancelled {
-        /// Index of the leg.
-        leg: u16,
-        /// The number that the leg gave this cancellation, from 0.
-        number: u16,
-        /// What the cancelled lines had cost, in minor units.
-        worth: i64,
-    },
-    /// The provider answered a refund.
-    RefundAnswered {
-        /// Index of the refund.
-        refund: u16,
-        /// The refund's [round](Refund::round) when the request was sent.
-        round: u16,
-        /// The answer.
-        answer: RefundAnswer,
-    },
-}
-
-/// A provider's answer to a refund.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum RefundAnswer {
-    /// The refund exists and has this state.
-    State(RefundState),
-    /// An error that the provider stores under the idempotency key, after a read has shown that nothing was refunded.
-    StoredError,
 }
 
 /// An order as its home shard records it.
