@@ -3,11 +3,13 @@
 
 use serde_json::{Value, json};
 
+use crate::balance::fees;
 use crate::payments::Payment;
 use crate::refunds::refunded;
 use crate::store::Store;
 
 /// All payments, oldest first. `refunded` includes pending refunds and excludes failed and cancelled ones.
+/// `fee` includes chargeback fees, and a fee that the fault `fee_late` still hides from the API.
 pub(crate) fn render(store: &Store) -> Value {
     let payments: Vec<Value> = store.payments.values().map(|payment| entry(store, payment)).collect();
     json!({ "payments": payments })
@@ -34,6 +36,7 @@ fn entry(store: &Store, payment: &Payment) -> Value {
         "amount": payment.amount,
         "captured": payment.received,
         "refunded": refunded(store, payment),
+        "fee": fees(store, payment),
         "metadata": payment.metadata,
         "refunds": refunds.collect::<Vec<_>>(),
         "disputes": disputes.collect::<Vec<_>>(),

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 
 use crate::Millis;
+use crate::faults::Faults;
 use crate::payments::{self, Charge, Decline, Payment};
 use crate::provider::Context;
 use crate::sessions::{self, Capture, Method, Session, Status};
@@ -60,7 +61,13 @@ pub(crate) fn open(store: &Store, id: &str) -> Result<Session, Refusal> {
 }
 
 /// Confirms the payment. The returned payment is captured, authorised, declined, or waits for 3-D Secure.
-pub(crate) fn pay(context: &Context<'_>, store: &mut Store, id: &str, card: Card) -> Result<Payment, Refusal> {
+pub(crate) fn pay(
+    context: &Context<'_>,
+    store: &mut Store,
+    faults: &mut Faults,
+    id: &str,
+    card: Card,
+) -> Result<Payment, Refusal> {
     let mut session = open(store, id)?;
     if !session.methods.contains(&card.method()) {
         return Err(Refusal::NotOffered);
@@ -78,6 +85,8 @@ pub(crate) fn pay(context: &Context<'_>, store: &mut Store, id: &str, card: Card
         is_authenticated: false,
         capture_before: None,
         failure: None,
+        transaction: None,
+        transaction_due: None,
     });
     match card {
         Card::Declined => Ok(decline(context, store, payment, Decline::Card)),
@@ -88,7 +97,7 @@ pub(crate) fn pay(context: &Context<'_>, store: &mut Store, id: &str, card: Card
             payments::emit(context, store, "payment_intent.requires_action", &payment);
             Ok(payment)
         }
-        Card::Ok | Card::Ideal | Card::Bancontact => Ok(finish(context, store, session, payment)),
+        Card::Ok | Card::Ideal | Card::Bancontact => Ok(finish(context, store, faults, session, payment)),
     }
 }
 
@@ -96,6 +105,7 @@ pub(crate) fn pay(context: &Context<'_>, store: &mut Store, id: &str, card: Card
 pub(crate) fn authenticate(
     context: &Context<'_>,
     store: &mut Store,
+    faults: &mut Faults,
     id: &str,
     approves: bool,
 ) -> Result<Payment, Refusal> {
@@ -109,7 +119,7 @@ pub(crate) fn authenticate(
     if let Some(charge) = &mut payment.charge {
         charge.is_authenticated = true;
     }
-    Ok(finish(context, store, session, payment))
+    Ok(finish(context, store, faults, session, payment))
 }
 
 fn new_payment(now: Millis, store: &mut Store, session: &Session) -> Payment {
@@ -145,13 +155,15 @@ fn decline(context: &Context<'_>, store: &mut Store, mut payment: Payment, decli
 }
 
 /// Captures or authorises the payment, and completes its session.
-fn finish(context: &Context<'_>, store: &mut Store, mut session: Session, mut payment: Payment) -> Payment {
-    let is_card = payment
-        .charge
-        .as_ref()
-        .is_some_and(|charge| charge.method == Method::Card);
+fn finish(
+    context: &Context<'_>,
+    store: &mut Store,
+    faults: &mut Faults,
+    mut session: Session,
+    mut payment: Payment,
+) -> Payment {
     payment.error = None;
-    let event = if is_card && payment.capture != Capture::Automatic {
+    let event = if payment.is_by_card() && payment.capture != Capture::Automatic {
         payment.status = payments::Status::RequiresCapture;
         if let Some(charge) = &mut payment.charge {
             charge.capture_before = Some(context.now + context.authorisation_lifetime);
@@ -160,6 +172,7 @@ fn finish(context: &Context<'_>, store: &mut Store, mut session: Session, mut pa
     } else {
         payment.status = payments::Status::Succeeded;
         payment.received = payment.amount;
+        payments::credit(context.now, store, faults, &mut payment);
         "payment_intent.succeeded"
     };
     session.status = Status::Complete;

@@ -58,7 +58,9 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Option<Answer> {
     Some(match (request.method.as_str(), request.path.as_str()) {
-        ("POST", "/demo/pay") => answer(parse(request, PAY).and_then(|pay| scripted_buyer(context, store, &pay))),
+        ("POST", "/demo/pay") => {
+            answer(parse(request, PAY).and_then(|pay| scripted_buyer(context, store, faults, &pay)))
+        }
         ("GET", "/demo/book") => Answer::json(200, &book::render(store)),
         ("POST", "/demo/disputes") => answer(parse(request, DISPUTE).and_then(|dispute: Dispute| {
             disputes::act(context, store, &dispute.payment_intent, dispute.act).map_err(|error| (409, error))
@@ -73,7 +75,7 @@ pub(crate) fn handle(
             let id = path.strip_prefix(PAGES)?;
             match method {
                 "GET" => show(store, id),
-                "POST" => click(context, store, id, &request.body),
+                "POST" => click(context, store, faults, id, &request.body),
                 _ => return None,
             }
         }
@@ -100,7 +102,12 @@ fn answer(result: Result<Value, (u16, String)>) -> Answer {
 }
 
 /// Pays a session like a buyer on the page.
-fn scripted_buyer(context: &Context<'_>, store: &mut Store, pay: &Pay) -> Result<Value, (u16, String)> {
+fn scripted_buyer(
+    context: &Context<'_>,
+    store: &mut Store,
+    faults: &mut Faults,
+    pay: &Pay,
+) -> Result<Value, (u16, String)> {
     let url = pay.redirect_url.split(['?', '#']).next().unwrap_or_default();
     let id = url.rsplit('/').next().unwrap_or_default();
     let (card, approves) = match pay.card {
@@ -111,9 +118,9 @@ fn scripted_buyer(context: &Context<'_>, store: &mut Store, pay: &Pay) -> Result
         ScriptedCard::ThreeDSecure => (Card::ThreeDSecure, Some(true)),
         ScriptedCard::ThreeDSecureRefused => (Card::ThreeDSecure, Some(false)),
     };
-    let mut payment = buyer::pay(context, store, id, card);
+    let mut payment = buyer::pay(context, store, faults, id, card);
     if let (Ok(_), Some(approves)) = (&payment, approves) {
-        payment = buyer::authenticate(context, store, id, approves);
+        payment = buyer::authenticate(context, store, faults, id, approves);
     }
     let payment = payment.map_err(|refusal| {
         let status = if refusal == Refusal::Unknown { 404 } else { 409 };
@@ -144,14 +151,14 @@ fn show(store: &Store, id: &str) -> Answer {
 
 /// Handles a button of the page. A successful payment redirects to the shop; otherwise the page is shown again, or the
 /// reason why the session cannot be paid.
-fn click(context: &Context<'_>, store: &mut Store, id: &str, form: &str) -> Answer {
+fn click(context: &Context<'_>, store: &mut Store, faults: &mut Faults, id: &str, form: &str) -> Answer {
     let button = form_urlencoded::parse(form.as_bytes()).find(|(name, _)| name == "card");
     let button = button.map(|(_, value)| value.into_owned()).unwrap_or_default();
     let result = match button.as_str() {
-        "approve" => buyer::authenticate(context, store, id, true),
-        "refuse" => buyer::authenticate(context, store, id, false),
+        "approve" => buyer::authenticate(context, store, faults, id, true),
+        "refuse" => buyer::authenticate(context, store, faults, id, false),
         card => match serde_json::from_value(Value::String(card.to_owned())) {
-            Ok(card) => buyer::pay(context, store, id, card),
+            Ok(card) => buyer::pay(context, store, faults, id, card),
             Err(_) => Err(Refusal::NotOffered),
         },
     };

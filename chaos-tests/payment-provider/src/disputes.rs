@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::balance::{self, Kind};
 use crate::error::ApiError;
 use crate::parameters::Parameters;
 use crate::payments::{self, Payment};
@@ -23,6 +24,9 @@ pub(crate) struct Dispute {
     pub(crate) amount: u64,
     currency: String,
     pub(crate) status: Status,
+    /// The balance transactions of the chargeback and of its reversal. An inquiry has none.
+    #[serde(default)]
+    pub(crate) transactions: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,7 +99,7 @@ pub(crate) fn act(context: &Context<'_>, store: &mut Store, id: &str, act: Act) 
             return Err(format!("{id} is not disputed: begin with inquiry or chargeback."));
         }
     };
-    let dispute = match (open, &payment.charge) {
+    let mut dispute = match (open, &payment.charge) {
         (Some(dispute), _) => Dispute { status, ..dispute },
         (None, Some(charge)) if payment.received > 0 => {
             let dispute = Dispute {
@@ -106,6 +110,7 @@ pub(crate) fn act(context: &Context<'_>, store: &mut Store, id: &str, act: Act) 
                 amount: payment.received,
                 currency: payment.currency.clone(),
                 status,
+                transactions: Vec::new(),
             };
             payment.disputes.push(dispute.id.clone());
             store.put(Row::Payment(payment));
@@ -113,7 +118,16 @@ pub(crate) fn act(context: &Context<'_>, store: &mut Store, id: &str, act: Act) 
         }
         (None, _) => return Err(format!("{id} has taken no money: only captured payments are disputed.")),
     };
-    let object = render(&dispute);
+    let kind = match status {
+        Status::NeedsResponse => Some(Kind::Chargeback),
+        Status::Won => Some(Kind::ChargebackReversal),
+        Status::WarningNeedsResponse | Status::WarningClosed | Status::Lost => None,
+    };
+    if let Some(kind) = kind {
+        let transaction = balance::record(store, context.now, kind, &dispute.id, dispute.amount, &dispute.currency);
+        dispute.transactions.push(transaction);
+    }
+    let object = render(store, &dispute);
     store.put(Row::Dispute(dispute));
     for event in events {
         events::emit(context, store, event, &object);
@@ -126,7 +140,7 @@ pub(crate) fn read(store: &Store, id: &str, parameters: &Parameters) -> Result<V
     parameters.finish()?;
     let dispute = store.disputes.get(id);
     dispute
-        .map(render)
+        .map(|dispute| render(store, dispute))
         .ok_or_else(|| ApiError::missing("dispute", id, "dispute"))
 }
 
@@ -146,17 +160,19 @@ pub(crate) fn list(store: &Store, parameters: &mut Parameters) -> Result<Value, 
             payment.as_ref().is_none_or(|id| dispute.payment == *id)
                 && charge.as_ref().is_none_or(|id| dispute.charge == *id)
         },
-        render,
+        |dispute| render(store, dispute),
     )
 }
 
 /// The dispute as an object: <https://docs.stripe.com/api/disputes/object>.
-fn render(dispute: &Dispute) -> Value {
+pub(crate) fn render(store: &Store, dispute: &Dispute) -> Value {
+    let transactions = dispute.transactions.iter().filter_map(|id| store.transactions.get(id));
+    let transactions: Vec<Value> = transactions.map(balance::render).collect();
     json!({
         "id": dispute.id,
         "object": "dispute",
         "amount": dispute.amount,
-        "balance_transactions": [],
+        "balance_transactions": transactions,
         "charge": dispute.charge,
         "created": dispute.created / 1000,
         "currency": dispute.currency,

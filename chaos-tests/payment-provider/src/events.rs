@@ -29,7 +29,7 @@ pub(crate) struct Event {
     version: String,
     request: Option<String>,
     idempotency_key: Option<String>,
-    /// The payment, session, refund or dispute that the event is about, as it was at that time.
+    /// The payment, charge, session, refund or dispute that the event is about, as it was at that time.
     object: Box<RawValue>,
 }
 

@@ -1,8 +1,8 @@
 //! Fault injection. `POST /demo/faults` sets *orders* for faults: each names a fault and how often it strikes. The
 //! provider's seed determines the random draws.
 //!
-//! For each request, webhook and refund, the first matching order that strikes is applied. The request that creates a
-//! refund can have a fault besides the refund's own. Orders are kept in memory only: a restart removes them.
+//! For each request, webhook, refund and fee, the first matching order that strikes is applied. The request that
+//! creates a refund can have a fault besides the refund's own. Orders are kept in memory only: a restart removes them.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,8 +22,8 @@ const LONGEST_DELAY: Millis = 365 * 24 * 60 * 60 * 1000;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Order {
-    /// The operation whose requests are affected. If missing, all requests of the API. Faults of webhooks and refunds
-    /// must not have it.
+    /// The operation whose requests are affected. If missing, all requests of the API. Faults of webhooks, refunds
+    /// and fees must not have it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on: Option<Operation>,
     /// The fault.
@@ -77,6 +77,9 @@ pub enum Fault {
     RefundFailsLater,
     /// The refund requires an action of the buyer. It is canceled after `delay_ms`, if given.
     RefundRequiresAction,
+    /// A captured charge has no balance transaction for `delay_ms`. The event `charge.updated` then announces it:
+    /// <https://docs.stripe.com/payments/payment-intents/asynchronous-capture>.
+    FeeLate,
 }
 
 /// A refund's fault, with its time.
@@ -103,6 +106,7 @@ enum Target {
     Request,
     Webhook,
     Refund,
+    Fee,
 }
 
 #[derive(Debug)]
@@ -125,6 +129,7 @@ impl Fault {
             | Self::SlowBeforeEffect
             | Self::SlowAfterEffect => Target::Request,
             Self::RateLimited => Target::Limit,
+            Self::FeeLate => Target::Fee,
             Self::WebhookLate | Self::WebhookTwice | Self::WebhookReordered | Self::WebhookNever => Target::Webhook,
             Self::RefundPending | Self::RefundFails | Self::RefundFailsLater | Self::RefundRequiresAction => {
                 Target::Refund
@@ -158,7 +163,7 @@ impl Faults {
             if order.delay_ms.is_some_and(|delay| delay > LONGEST_DELAY) {
                 return Err(format!("delay_ms is at most {LONGEST_DELAY}, which is a year."));
             }
-            if order.on.is_some() && matches!(order.fault.target(), Target::Webhook | Target::Refund) {
+            if order.on.is_some() && matches!(order.fault.target(), Target::Webhook | Target::Refund | Target::Fee) {
                 return Err(format!(
                     "Leave `on` out: {:?} does not happen to a request of its own.",
                     order.fault
@@ -205,6 +210,12 @@ impl Faults {
             Fault::RefundRequiresAction => RefundFault::RequiresAction { until },
             _ => RefundFault::Pending { until },
         })
+    }
+
+    /// Draws the delay of a charge's balance transaction. Uses no random number unless `fee_late` is ordered.
+    pub(crate) fn fee_delay(&mut self) -> Option<Millis> {
+        let order = self.strike(Target::Fee, None)?;
+        Some(order.delay_ms.unwrap_or(DEFAULT_DELAY))
     }
 
     fn strike(&mut self, target: Target, operation: Option<Operation>) -> Option<Order> {

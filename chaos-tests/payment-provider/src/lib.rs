@@ -1,21 +1,26 @@
 //! A fake payment provider for tests and demonstrations: the part of Stripe's API that a shop with hosted Checkout
-//! needs, a payment page for browsers, and fault injection.
+//! needs, with fees and balance transactions, a payment page for browsers, and fault injection.
 //!
 //! It is written from Stripe's documentation (each module names its pages) and not from Rotunda's own Stripe client
 //! (`router/payments`), so that tests of the client reveal where one of the two misunderstands Stripe. `guide.txt`
 //! lists routes, cards and faults; `rotunda-payment-provider --help` prints it.
 //!
 //! [`Provider`] is a state machine without clock, sockets or files, so tests can drive it directly. [`Server`] puts
-//! HTTP, a state file and a sender of webhooks around it.
+//! HTTP, a state file and a sender of webhooks around it. [`program::main`] is the whole command.
 //!
 //! # Where it differs from Stripe
 //!
 //! - Parameters that a ticket shop does not need are refused as unknown.
 //! - The payment methods are card, iDEAL and Bancontact. Sessions that cost nothing are refused.
 //! - A capture of a part of the authorised amount releases the rest without a refund object.
+//! - A charge costs 1.5 % (rounded half up) plus 25 minor units with every method, a chargeback 2000 minor units, a
+//!   refund nothing. No fee is returned.
+//! - Funds are available immediately, in the payment's currency. There are no payouts and no currency conversion.
+//! - A charge gets its balance transaction with the capture, unless [`Fault::FeeLate`] delays it. At Stripe, a delay is
+//!   normal with the default capture method `automatic_async`. The fault delays that of a manual capture, too.
 //! - There are only these events: `checkout.session.completed` and `.expired`,
 //!   `payment_intent.amount_capturable_updated`, `.requires_action`, `.payment_failed`, `.succeeded` and `.canceled`,
-//!   `refund.created`, `.updated` and `.failed`, and those of `charge.dispute`.
+//!   `refund.created`, `.updated` and `.failed`, `charge.updated` after a late fee, and those of `charge.dispute`.
 //!
 //! # Limits
 //!
@@ -28,6 +33,7 @@
 #![recursion_limit = "256"]
 
 mod account;
+mod balance;
 mod book;
 mod buyer;
 mod demo;
@@ -41,6 +47,7 @@ mod lists;
 mod page;
 mod parameters;
 mod payments;
+pub mod program;
 mod provider;
 mod rate_limit;
 mod refunds;

@@ -148,8 +148,8 @@ impl Parameters {
         }
         if let Some(field) = self.expanded.first() {
             let message = format!(
-                "This property cannot be expanded ({field}). This fake provider expands payment_intent, latest_charge \
-                 and line_items, where Stripe does."
+                "This property cannot be expanded ({field}). This fake provider expands payment_intent, latest_charge, \
+                 latest_charge.balance_transaction, line_items and the source of balance transactions."
             );
             return Err(ApiError::invalid(message).param("expand"));
         }

@@ -9,7 +9,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::balance::{self, Kind};
 use crate::error::ApiError;
+use crate::faults::Faults;
 use crate::parameters::Parameters;
 use crate::provider::Context;
 use crate::sessions::{Capture, Method};
@@ -56,6 +58,12 @@ pub(crate) struct Charge {
     /// Expiry of the authorisation, for manual capture.
     pub(crate) capture_before: Option<Millis>,
     pub(crate) failure: Option<Decline>,
+    /// The balance transaction of the capture.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) transaction: Option<String>,
+    /// The time until which the fault `fee_late` delays the balance transaction.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) transaction_due: Option<Millis>,
 }
 
 /// Reasons for a failed attempt.
@@ -64,6 +72,45 @@ pub(crate) struct Charge {
 pub(crate) enum Decline {
     Card,
     Authentication,
+}
+
+/// The depth to which a client expands `latest_charge`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ChargeExpansion {
+    Id,
+    Charge,
+    /// The charge with its balance transaction.
+    Transaction,
+}
+
+impl ChargeExpansion {
+    pub(crate) fn deepest(expands_charge: bool, expands_transaction: bool) -> Self {
+        match (expands_charge, expands_transaction) {
+            (_, true) => Self::Transaction,
+            (true, false) => Self::Charge,
+            (false, false) => Self::Id,
+        }
+    }
+
+    fn take(parameters: &mut Parameters) -> Self {
+        Self::deepest(
+            parameters.expands("latest_charge"),
+            parameters.expands("latest_charge.balance_transaction"),
+        )
+    }
+
+    fn render(self, store: &Store, payment: &Payment, charge: &Charge) -> Value {
+        if self == Self::Id {
+            return charge.id.as_str().into();
+        }
+        let mut object = render_charge(store, payment, charge);
+        if self == Self::Transaction
+            && let Some(transaction) = charge.transaction.as_ref().and_then(|id| store.transactions.get(id))
+        {
+            object["balance_transaction"] = balance::render(transaction);
+        }
+        object
+    }
 }
 
 impl Status {
@@ -107,18 +154,26 @@ impl Decline {
 }
 
 impl Payment {
-    /// Expiry of an authorisation that is not captured yet.
+    /// Expiry of an authorisation that is not captured yet, or the time of a delayed balance transaction.
     pub(crate) fn due(&self) -> Option<Millis> {
-        let charge = self.charge.as_ref().filter(|_| self.status == Status::RequiresCapture);
-        charge.and_then(|charge| charge.capture_before)
+        let charge = self.charge.as_ref()?;
+        match self.status {
+            Status::RequiresCapture => charge.capture_before,
+            Status::Succeeded => charge.transaction_due,
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_by_card(&self) -> bool {
+        self.charge.as_ref().is_some_and(|charge| charge.method == Method::Card)
     }
 }
 
 /// `GET /v1/payment_intents/:id`.
 pub(crate) fn read(store: &Store, id: &str, parameters: &mut Parameters) -> Result<Value, ApiError> {
-    let is_expanded = parameters.expands("latest_charge");
+    let expansion = ChargeExpansion::take(parameters);
     parameters.finish()?;
-    Ok(render(store, find(store, id)?, is_expanded))
+    Ok(render(store, find(store, id)?, expansion))
 }
 
 /// `POST /v1/payment_intents/:id/capture`.
@@ -127,12 +182,13 @@ pub(crate) fn capture(
     store: &mut Store,
     id: &str,
     parameters: &mut Parameters,
+    faults: &mut Faults,
 ) -> Result<Value, ApiError> {
     const AMOUNT: &str = "amount_to_capture";
     let amount = parameters.number(AMOUNT)?;
     parameters.choice("final_capture", &[("true", ())])?;
     let metadata = parameters.metadata("metadata")?;
-    let is_expanded = parameters.expands("latest_charge");
+    let expansion = ChargeExpansion::take(parameters);
     parameters.finish()?;
     let mut payment = find(store, id)?.clone();
     if payment.status != Status::RequiresCapture {
@@ -163,9 +219,48 @@ pub(crate) fn capture(
     payment.status = Status::Succeeded;
     payment.received = amount;
     payment.metadata.extend(metadata);
+    credit(context.now, store, faults, &mut payment);
     store.put(Row::Payment(payment.clone()));
     emit(context, store, "payment_intent.succeeded", &payment);
-    Ok(render(store, &payment, is_expanded))
+    Ok(render(store, &payment, expansion))
+}
+
+/// Records the balance transaction of a capture, or schedules it if `fee_late` strikes. The caller stores the payment.
+pub(crate) fn credit(now: Millis, store: &mut Store, faults: &mut Faults, payment: &mut Payment) {
+    if let Some(delay) = faults.fee_delay()
+        && let Some(charge) = &mut payment.charge
+    {
+        charge.transaction_due = Some(now + delay);
+    } else {
+        record_transaction(now, store, payment);
+    }
+}
+
+fn record_transaction(now: Millis, store: &mut Store, payment: &mut Payment) {
+    let kind = if payment.is_by_card() {
+        Kind::CardCharge
+    } else {
+        Kind::LocalCharge
+    };
+    if let Some(charge) = &mut payment.charge {
+        let id = balance::record(store, now, kind, &charge.id, payment.received, &payment.currency);
+        charge.transaction = Some(id);
+        charge.transaction_due = None;
+    }
+}
+
+/// Cancels an expired authorisation, or records a delayed balance transaction: see [`Payment::due`].
+pub(crate) fn on_timer(context: &Context<'_>, store: &mut Store, mut payment: Payment) {
+    if payment.status == Status::RequiresCapture {
+        void(context, store, payment, "automatic");
+        return;
+    }
+    record_transaction(context.now, store, &mut payment);
+    if let Some(charge) = &payment.charge {
+        let object = render_charge(store, &payment, charge);
+        events::emit(context, store, "charge.updated", &object);
+    }
+    store.put(Row::Payment(payment));
 }
 
 /// `POST /v1/payment_intents/:id/cancel`.
@@ -182,7 +277,7 @@ pub(crate) fn cancel(
     let message = match payment.status {
         Status::RequiresCapture => {
             let payment = void(context, store, payment, reason.unwrap_or_default());
-            return Ok(render(store, &payment, false));
+            return Ok(render(store, &payment, ChargeExpansion::Id));
         }
         // https://docs.stripe.com/api/payment_intents/cancel: before the status `requires_capture`, only the expiry of
         // the session cancels the payment.
@@ -213,10 +308,13 @@ pub(crate) fn void(context: &Context<'_>, store: &mut Store, mut payment: Paymen
 /// `GET /v1/charges/:id`.
 pub(crate) fn read_charge(store: &Store, id: &str, parameters: &Parameters) -> Result<Value, ApiError> {
     parameters.finish()?;
-    let payment = store.charges.get(id).and_then(|payment| store.payments.get(payment));
-    let found = payment.and_then(|payment| Some((payment, payment.charge.as_ref().filter(|charge| charge.id == id)?)));
-    let (payment, charge) = found.ok_or_else(|| ApiError::missing("charge", id, "charge"))?;
+    let (payment, charge) = find_charge(store, id).ok_or_else(|| ApiError::missing("charge", id, "charge"))?;
     Ok(render_charge(store, payment, charge))
+}
+
+pub(crate) fn find_charge<'a>(store: &'a Store, id: &str) -> Option<(&'a Payment, &'a Charge)> {
+    let payment = store.payments.get(store.charges.get(id)?)?;
+    Some((payment, payment.charge.as_ref().filter(|charge| charge.id == id)?))
 }
 
 pub(crate) fn find<'a>(store: &'a Store, id: &str) -> Result<&'a Payment, ApiError> {
@@ -225,17 +323,17 @@ pub(crate) fn find<'a>(store: &'a Store, id: &str) -> Result<&'a Payment, ApiErr
 }
 
 pub(crate) fn emit(context: &Context<'_>, store: &mut Store, kind: &'static str, payment: &Payment) {
-    let object = render(store, payment, false);
+    let object = render(store, payment, ChargeExpansion::Id);
     events::emit(context, store, kind, &object);
 }
 
 fn unexpected_state(store: &Store, payment: &Payment, message: String) -> ApiError {
     let error = ApiError::refused(message).code("payment_intent_unexpected_state");
-    error.payment(render(store, payment, false))
+    error.payment(render(store, payment, ChargeExpansion::Id))
 }
 
 /// The payment as an object: <https://docs.stripe.com/api/payment_intents/object>.
-pub(crate) fn render(store: &Store, payment: &Payment, is_charge_expanded: bool) -> Value {
+pub(crate) fn render(store: &Store, payment: &Payment, expansion: ChargeExpansion) -> Value {
     let charge = payment.charge.as_ref();
     let card = match payment.capture {
         Capture::ManualCards => json!({ "capture_method": "manual", "request_three_d_secure": "automatic" }),
@@ -264,10 +362,7 @@ pub(crate) fn render(store: &Store, payment: &Payment, is_charge_expanded: bool)
         "customer": null,
         "description": payment.description,
         "last_payment_error": payment.error.map(Decline::render),
-        "latest_charge": charge.map(|charge| match is_charge_expanded {
-            true => render_charge(store, payment, charge),
-            false => charge.id.as_str().into(),
-        }),
+        "latest_charge": charge.map(|charge| expansion.render(store, payment, charge)),
         "livemode": false,
         "metadata": payment.metadata,
         "next_action": (payment.status == Status::RequiresAction).then(|| json!({ "type": "use_stripe_sdk" })),
@@ -290,7 +385,7 @@ pub(crate) fn render(store: &Store, payment: &Payment, is_charge_expanded: bool)
 }
 
 /// The charge as an object: <https://docs.stripe.com/api/charges/object>.
-fn render_charge(store: &Store, payment: &Payment, charge: &Charge) -> Value {
+pub(crate) fn render_charge(store: &Store, payment: &Payment, charge: &Charge) -> Value {
     let refunded = refunds::refunded(store, payment);
     let mut details = match charge.method {
         Method::Card => json!({ "brand": "visa", "funding": "credit", "last4": "4242", "network": "visa" }),
@@ -308,7 +403,7 @@ fn render_charge(store: &Store, payment: &Payment, charge: &Charge) -> Value {
         "amount": payment.amount,
         "amount_captured": payment.received,
         "amount_refunded": refunded,
-        "balance_transaction": null,
+        "balance_transaction": charge.transaction,
         "captured": payment.received > 0,
         "created": charge.created / 1000,
         "currency": payment.currency,

@@ -127,7 +127,7 @@ impl Provider {
         events::answered(now, &self.settings, &mut self.store, delivery, arrived)
     }
 
-    /// Time of the next webhook, expiry or change of a refund.
+    /// Time of the next webhook, expiry, late fee or change of a refund.
     #[must_use]
     pub fn next_timer(&self) -> Option<Millis> {
         self.store.next_timer()
@@ -156,7 +156,7 @@ impl Provider {
                 }
                 Key::Payment(id) => {
                     if let Some(payment) = store.payments.get(&id).cloned() {
-                        payments::void(&context, store, payment, "automatic");
+                        payments::on_timer(&context, store, payment);
                     }
                 }
                 Key::Refund(id) => refunds::go_on(&context, store, &id),
@@ -299,7 +299,7 @@ impl Provider {
             Operation::ListSessions => sessions::list(context, store, parameters),
             Operation::ExpireSession => sessions::expire(context, store, id, parameters),
             Operation::ReadPayment => payments::read(store, id, parameters),
-            Operation::Capture => payments::capture(context, store, id, parameters),
+            Operation::Capture => payments::capture(context, store, id, parameters, &mut self.faults),
             Operation::Cancel => payments::cancel(context, store, id, parameters),
             Operation::CreateRefund => refunds::create(context, store, parameters, &mut self.faults),
             Operation::ReadRefund => refunds::read(store, id, parameters),
@@ -307,6 +307,7 @@ impl Provider {
             Operation::ReadCharge => payments::read_charge(store, id, parameters),
             Operation::ReadDispute => crate::disputes::read(store, id, parameters),
             Operation::ListDisputes => crate::disputes::list(store, parameters),
+            Operation::ListBalanceTransactions => crate::balance::list(store, parameters),
             Operation::ReadEvent => events::read(store, id, parameters),
             Operation::ListEvents => events::list(store, parameters),
             Operation::ReadAccount => crate::account::read(parameters),

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::balance::{self, Kind};
 use crate::error::ApiError;
 use crate::faults::{Faults, RefundFault};
 use crate::parameters::{Parameters, missing};
@@ -31,6 +32,12 @@ pub(crate) struct Refund {
     failure: Option<Failure>,
     /// The status that the refund will reach by itself, with the time and the reason of a failure.
     next: Option<(Millis, Status, Option<Failure>)>,
+    /// The balance transaction that withdrew the amount. Missing only in state files of older versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    transaction: Option<String>,
+    /// The balance transaction that returned the amount after a failure or cancellation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    failure_transaction: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,8 +126,15 @@ pub(crate) fn create(
         return Err(ApiError::refused(message).param("amount"));
     }
     let (status, next) = begin(context.now, faults.refund(context.now));
-    let refund = Refund {
-        id: store.new_id("re_"),
+    let id = store.new_id("re_");
+    let kind = if payment.is_by_card() {
+        Kind::CardRefund
+    } else {
+        Kind::LocalRefund
+    };
+    let transaction = balance::record(store, context.now, kind, &id, amount, &payment.currency);
+    let mut refund = Refund {
+        id,
         created: context.now,
         payment: payment.id.clone(),
         charge,
@@ -131,7 +145,10 @@ pub(crate) fn create(
         status,
         failure: (status == Status::Failed).then_some(Failure::ExpiredOrCanceledCard),
         next,
+        transaction: Some(transaction),
+        failure_transaction: None,
     };
+    reverse_if_failed(context.now, store, &mut refund);
     payment.refunds.push(refund.id.clone());
     store.put(Row::Payment(payment));
     store.put(Row::Refund(refund.clone()));
@@ -173,6 +190,7 @@ pub(crate) fn go_on(context: &Context<'_>, store: &mut Store, id: &str) {
     };
     refund.status = status;
     refund.failure = failure;
+    reverse_if_failed(context.now, store, &mut refund);
     let object = render(&refund);
     store.put(Row::Refund(refund));
     let kind = match status {
@@ -180,6 +198,20 @@ pub(crate) fn go_on(context: &Context<'_>, store: &mut Store, id: &str) {
         _ => "refund.updated",
     };
     events::emit(context, store, kind, &object);
+}
+
+/// Returns the amount of a failed or cancelled refund to the shop's balance. The caller stores the refund.
+fn reverse_if_failed(now: Millis, store: &mut Store, refund: &mut Refund) {
+    if refund.counts() || refund.transaction.is_none() {
+        return;
+    }
+    let kind = if store.payments.get(&refund.payment).is_some_and(Payment::is_by_card) {
+        Kind::CardRefundFailure
+    } else {
+        Kind::LocalRefundFailure
+    };
+    let id = balance::record(store, now, kind, &refund.id, refund.amount, &refund.currency);
+    refund.failure_transaction = Some(id);
 }
 
 /// `GET /v1/refunds/:id`.
@@ -220,7 +252,7 @@ pub(crate) fn render(refund: &Refund) -> Value {
         "id": refund.id,
         "object": "refund",
         "amount": refund.amount,
-        "balance_transaction": null,
+        "balance_transaction": refund.transaction,
         "charge": refund.charge,
         "created": refund.created / 1000,
         "currency": refund.currency,
@@ -233,6 +265,9 @@ pub(crate) fn render(refund: &Refund) -> Value {
         "status": refund.status,
         "transfer_reversal": null,
     });
+    if let Some(id) = &refund.failure_transaction {
+        object["failure_balance_transaction"] = json!(id);
+    }
     if let Some(failure) = refund.failure {
         object["failure_reason"] = json!(failure);
     }

@@ -32,6 +32,8 @@ pub enum Operation {
     ReadDispute,
     /// `GET /v1/disputes`
     ListDisputes,
+    /// `GET /v1/balance_transactions`
+    ListBalanceTransactions,
     /// `GET /v1/events/:id`
     ReadEvent,
     /// `GET /v1/events`
@@ -60,6 +62,7 @@ pub(crate) fn find<'a>(method: &str, path: &'a str) -> Option<(Operation, &'a st
         ("GET", ["charges", id]) => (Operation::ReadCharge, id),
         ("GET", ["disputes"]) => (Operation::ListDisputes, ""),
         ("GET", ["disputes", id]) => (Operation::ReadDispute, id),
+        ("GET", ["balance_transactions"]) => (Operation::ListBalanceTransactions, ""),
         ("GET", ["events"]) => (Operation::ListEvents, ""),
         ("GET", ["events", id]) => (Operation::ReadEvent, id),
         ("GET", ["account"]) => (Operation::ReadAccount, ""),

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 pub(crate) use self::create::create;
 use crate::error::ApiError;
 use crate::parameters::Parameters;
+use crate::payments::ChargeExpansion;
 use crate::provider::Context;
 use crate::store::{Row, Store};
 use crate::{Millis, lists};
@@ -115,17 +116,20 @@ impl Session {
 struct Expansion {
     line_items: bool,
     payment: bool,
-    charge: bool,
+    charge: ChargeExpansion,
 }
 
 impl Expansion {
     /// `prefix` is `data.` in lists.
     fn take(parameters: &mut Parameters, prefix: &str) -> Self {
         let mut expands = |field: &str| parameters.expands(&format!("{prefix}{field}"));
-        let charge = expands("payment_intent.latest_charge");
+        let charge = ChargeExpansion::deepest(
+            expands("payment_intent.latest_charge"),
+            expands("payment_intent.latest_charge.balance_transaction"),
+        );
         Self {
             line_items: expands("line_items"),
-            payment: expands("payment_intent") || charge,
+            payment: expands("payment_intent") || charge != ChargeExpansion::Id,
             charge,
         }
     }

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::Millis;
+use crate::balance::Transaction;
 use crate::disputes::Dispute;
 use crate::error::ApiError;
 use crate::events::{Delivery, Event};
@@ -34,6 +35,7 @@ pub(crate) enum Row {
     Payment(Payment),
     Refund(Refund),
     Dispute(Dispute),
+    Transaction(Transaction),
     Event(Event),
     Delivery(Delivery),
     Answer(StoredAnswer),
@@ -55,6 +57,7 @@ pub(crate) enum Key {
     Payment(String),
     Refund(String),
     Dispute(String),
+    Transaction(String),
     Event(String),
     Delivery(String),
     Answer(String),
@@ -76,6 +79,7 @@ pub(crate) struct Store {
     pub(crate) payments: BTreeMap<String, Payment>,
     pub(crate) refunds: BTreeMap<String, Refund>,
     pub(crate) disputes: BTreeMap<String, Dispute>,
+    pub(crate) transactions: BTreeMap<String, Transaction>,
     pub(crate) events: BTreeMap<String, Event>,
     pub(crate) deliveries: BTreeMap<String, Delivery>,
     pub(crate) answers: BTreeMap<String, StoredAnswer>,
@@ -98,6 +102,7 @@ impl Row {
             Self::Payment(row) => Key::Payment(row.id.clone()),
             Self::Refund(row) => Key::Refund(row.id.clone()),
             Self::Dispute(row) => Key::Dispute(row.id.clone()),
+            Self::Transaction(row) => Key::Transaction(row.id.clone()),
             Self::Event(row) => Key::Event(row.id.clone()),
             Self::Delivery(row) => Key::Delivery(row.id.clone()),
             Self::Answer(row) => Key::Answer(row.key.clone()),
@@ -113,6 +118,7 @@ impl Store {
             payments: BTreeMap::new(),
             refunds: BTreeMap::new(),
             disputes: BTreeMap::new(),
+            transactions: BTreeMap::new(),
             events: BTreeMap::new(),
             deliveries: BTreeMap::new(),
             answers: BTreeMap::new(),
@@ -242,6 +248,7 @@ impl Store {
             .chain(each(&self.payments, Row::Payment))
             .chain(each(&self.refunds, Row::Refund))
             .chain(each(&self.disputes, Row::Dispute))
+            .chain(each(&self.transactions, Row::Transaction))
             .chain(each(&self.events, Row::Event))
             .chain(each(&self.deliveries, Row::Delivery))
             .chain(each(&self.answers, Row::Answer))
@@ -258,6 +265,7 @@ impl Store {
             Key::Payment(id) => Row::Payment(self.payments.get(id)?.clone()),
             Key::Refund(id) => Row::Refund(self.refunds.get(id)?.clone()),
             Key::Dispute(id) => Row::Dispute(self.disputes.get(id)?.clone()),
+            Key::Transaction(id) => Row::Transaction(self.transactions.get(id)?.clone()),
             Key::Event(id) => Row::Event(self.events.get(id)?.clone()),
             Key::Delivery(id) => Row::Delivery(self.deliveries.get(id)?.clone()),
             Key::Answer(id) => Row::Answer(self.answers.get(id)?.clone()),
@@ -278,6 +286,7 @@ impl Store {
             }
             Row::Refund(row) => drop(self.refunds.insert(row.id.clone(), row)),
             Row::Dispute(row) => drop(self.disputes.insert(row.id.clone(), row)),
+            Row::Transaction(row) => drop(self.transactions.insert(row.id.clone(), row)),
             Row::Event(row) => drop(self.events.insert(row.id.clone(), row)),
             Row::Delivery(row) => drop(self.deliveries.insert(row.id.clone(), row)),
             Row::Answer(row) => drop(self.answers.insert(row.key.clone(), row)),
@@ -295,6 +304,7 @@ impl Store {
             Key::Session(id) => drop(self.sessions.remove(id)),
             Key::Refund(id) => drop(self.refunds.remove(id)),
             Key::Dispute(id) => drop(self.disputes.remove(id)),
+            Key::Transaction(id) => drop(self.transactions.remove(id)),
             Key::Event(id) => drop(self.events.remove(id)),
             Key::Delivery(id) => drop(self.deliveries.remove(id)),
             Key::Answer(id) => drop(self.answers.remove(id)),
@@ -322,7 +332,7 @@ impl Store {
             Key::Refund(id) => self.refunds.get(id).and_then(Refund::due),
             Key::Delivery(id) => self.deliveries.get(id).map(|row| row.at),
             Key::Answer(id) => self.answers.get(id).map(|row| row.expires_at),
-            Key::Counter | Key::Dispute(_) | Key::Event(_) => None,
+            Key::Counter | Key::Dispute(_) | Key::Transaction(_) | Key::Event(_) => None,
         }
     }
 }

@@ -71,9 +71,10 @@ pub(crate) fn create(context: &Context<'_>, store: &mut Store, parameters: &mut 
         "payment_intent_data[statement_descriptor_suffix]",
         "payment_method_options[card][request_three_d_secure]",
     ]);
-    // Clients may expand these fields. Both are null, because the PaymentIntent does not exist yet.
+    // Clients may expand these fields. All are null, because the PaymentIntent does not exist yet.
     parameters.expands("payment_intent");
     parameters.expands("payment_intent.latest_charge");
+    parameters.expands("payment_intent.latest_charge.balance_transaction");
     parameters.finish()?;
     store.check_room_for_session()?;
     session.id = store.new_id("cs_test_");

@@ -1,6 +1,7 @@
 //! Tests of the provider over HTTP on 127.0.0.1, with a clock that the tests move.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test's panic is its report")]
 
+mod balance;
 mod book;
 mod documented;
 mod faults;
