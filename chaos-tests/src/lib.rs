@@ -9,9 +9,9 @@
 //! - [`model_cluster`] generates correct histories from a seed, to test the invariants with.
 //! - [`traffic`] runs many visitors at once, over all venues. Two of five holds are for one popular slot.
 //! - [`payment_provider`] starts the fake payment provider beside a cluster. [`paid_orders`] contains buyers who pay
-//!   there, and the comparison of money and tickets.
+//!   there, and checks that they were charged exactly the price of their tickets.
 //! - [`faults`] and [`disk`] inject failing syncs, clock jumps and full disks into one node at a time.
-//! - [`lab`] gives each run its own network, links and disks, where the machine permits them.
+//! - [`lab`] gives each run its own network namespaces and disks, if it runs as root and has the tools.
 //! - [`scenarios`] runs named sequences of faults on real clusters: `rotunda-chaos run`.
 //! - [`sim`] runs a whole cluster in one process, in simulated time: `rotunda-chaos simulate`.
 //! - [`mod@bench`] measures performance: `rotunda-bench`.

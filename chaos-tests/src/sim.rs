@@ -1,6 +1,6 @@
 //! Simulates a whole cluster in one process, on one thread, in simulated time. It runs the nodes' own code and the real
-//! client; network, clocks and disks are simulated and can fail. Orders are sold by the routers' own payment worker,
-//! with a simulated payment provider.
+//! client; network, clocks and disks are simulated and can fail. The routers' own code takes payments and makes
+//! refunds, at a simulated payment provider.
 //!
 //! All random choices derive from one seed, so running a seed again repeats the run exactly.
 

@@ -1,6 +1,6 @@
 //! The log of a group, as openraft's storage interface. An append adds entries to the cache and to the writer's queue,
-//! and returns before they are synced; it waits only while that queue is full. So openraft replicates them while the writer syncs. Votes, truncations and purges wait for
-//! their fsync.
+//! and returns before they are synced; it waits only while that queue is full. So openraft replicates them while the
+//! writer syncs. Votes, truncations and purges wait for their fsync.
 //!
 //! The log's bounds (purged, first, last) are kept in memory and decide what readers see. The entries come from the
 //! cache if it has them, otherwise from raftdb.
@@ -106,8 +106,8 @@ impl GroupLog {
         (from.max(bounds.first), to.min(bounds.next()))
     }
 
-    /// Reads the entries of `from..to` that the log has. The result ends with the entry that reaches `max_bytes`, so it has at least one
-    /// entry if there is one.
+    /// Reads the entries of `from..to` that the log has. The result ends with the entry that reaches `max_bytes`, so it
+    /// has at least one entry if there is one.
     fn read(&self, from: u64, to: u64, max_bytes: usize) -> Result<Vec<Entry>, ReadError> {
         // If the log is truncated or purged between the reads from the cache and from the database, the results do not
         // fit together. By then the bounds have changed as well, so a second attempt sees a log without a gap.
@@ -208,8 +208,8 @@ impl LogReader {
         Self { log }
     }
 
-    /// Returns entries from `from` on, for audits. The result ends with the entry that reaches `max_bytes`, so it has at least one entry if
-    /// the log has one.
+    /// Returns entries from `from` on, for audits. The result ends with the entry that reaches `max_bytes`, so it has
+    /// at least one entry if the log has one.
     ///
     /// # Errors
     /// If the store fails.

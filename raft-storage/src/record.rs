@@ -56,8 +56,8 @@ pub struct ReplicaDescriptor {
     /// The epoch of the shard in the shard map, as last stored with [`crate::Store::put_epoch`]; 0 before that. It
     /// increases when the cluster is restored from a backup.
     pub epoch: u64,
-    /// Number of the copy of the replica's rows that is in use. A snapshot is installed as a new copy, which replaces the
-    /// old one when it is complete.
+    /// Number of the copy of the replica's rows that is in use. A snapshot is installed as a new copy, which replaces
+    /// the old one when it is complete.
     pub generation: u32,
 }
 
@@ -209,8 +209,8 @@ fn open(kind: Kind, record: &[u8]) -> Result<&[u8], RecordError> {
     if checksum(kind, body) != u32::from_be_bytes(crc) {
         return Err(RecordError::Checksum);
     }
-    // After the checksum, which does not cover the version: if several bytes are damaged, this reports the damage and not
-    // a newer version.
+    // After the checksum, which does not cover the version: if several bytes are damaged, this reports the damage and
+    // not a newer version.
     if version != VERSION {
         return Err(RecordError::Version(version));
     }

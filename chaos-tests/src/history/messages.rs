@@ -1,8 +1,8 @@
 //! Requests and responses as in the public API's JSON, reduced to the fields that the checks need.
 //!
-//! Visitors of a real cluster parse [`OpResponse`] from the HTTP body. Clients that bypass the router build it from a
-//! reply ([`OpResponse::of_outcome`]). To compare two responses completely, checks use the digest that each operation
-//! has of its whole response.
+//! Visitors of a real cluster parse [`OpResponse`] from the HTTP body. Clients that bypass the router build it from the
+//! outcome that a node returns ([`OpResponse::of_outcome`]). The history also records a digest of each whole response,
+//! so that checks can compare the fields that are left out here.
 
 use std::fmt;
 
@@ -117,7 +117,7 @@ pub struct OpResponse {
     /// The decisions on uploaded scans, in their order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scans: Vec<ScanResult>,
-    /// Scans of the same tickets that are not accepted, including earlier ones.
+    /// All rejected scans of the tickets in this upload, including scans that were uploaded before.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conflicts: Vec<ScanResult>,
     /// True if the response may be older than what its caller has already seen.

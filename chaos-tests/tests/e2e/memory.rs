@@ -23,7 +23,7 @@ async fn an_idle_node_stays_under_150_mebibytes() {
     for node in cluster.nodes() {
         let bytes = cluster.process(node).resident_bytes();
         print_uncaptured(format!(
-            "node {node}, idle, {} venues of 90 days: {} MiB resident",
+            "node {node}, idle, {} venues with slots for 90 days: {} MiB resident",
             cluster.client().map().venues().len(),
             bytes >> 20
         ));

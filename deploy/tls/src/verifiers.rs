@@ -22,7 +22,7 @@ use crate::identity::{Identity, IdentityError, Role};
 pub(crate) enum Mismatch {
     #[error("the certificate of the other side names no process: {0}")]
     NoIdentity(#[from] IdentityError),
-    #[error("the other side is {found}, of another cluster than this process, {ours}: check the addresses")]
+    #[error("the other side ({found}) is of another cluster than this process ({ours}): check the addresses")]
     OtherCluster { found: Identity, ours: Identity },
     #[error("{requested_node} was called and {found} answered: check the addresses and certificates of both")]
     OtherNode { requested_node: Identity, found: Identity },

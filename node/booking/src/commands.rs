@@ -227,8 +227,8 @@ fn must_be_held(status: BookingStatus) -> Result<(), Refusal> {
         ),
         BookingStatus::Expired => (
             RefusalCode::HoldExpired,
-            // Nodes store refusals with their text, and old and new nodes must store the same. So the wording of a released
-            // refusal can change only together with the version of the rules.
+            // Nodes store refusals with their text, and old and new nodes must store the same. So the wording of a
+            // released refusal can change only together with the version of the rules.
             "the hold has run out and its places are free; hold anew",
         ),
         BookingStatus::Released => (RefusalCode::AlreadyReleased, "the hold was released; hold anew"),

@@ -29,8 +29,9 @@ pub fn line_total(price: i64, quantity: u32) -> Option<i64> {
     price.checked_mul(i64::from(quantity))
 }
 
-/// Splits `total` in proportion to `weights`, without remainder: the largest remainders are rounded up, and of equal
-/// ones the first. If all weights are 0, the parts are as equal as possible. `total` and weights must not be negative.
+/// Splits `total` in proportion to `weights`, so that the parts add up to `total`. The parts with the largest
+/// fractions are rounded up, and the others down; of two equal fractions, the earlier one is rounded up. If all weights
+/// are 0, the parts are as equal as possible. `total` and weights must not be negative.
 #[must_use]
 pub fn split(total: i64, weights: &[i64]) -> Vec<i64> {
     let equal = vec![1; weights.len()];

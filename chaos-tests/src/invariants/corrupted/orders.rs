@@ -76,8 +76,8 @@ fn leg_never_confirmed(evidence: &Evidence<'_>, saved: &mut SavedHistory, rng: &
     })
 }
 
-/// Changes the amount with which a captured payment was reported. Not for a payment that pays for an exchange: its order
-/// then never settles, and the invariant does not judge it.
+/// Changes the amount with which a captured payment was reported. Not for a payment that pays for an exchange: its
+/// order then never settles, and the invariant does not judge it.
 fn other_amount_booked(evidence: &Evidence<'_>, saved: &mut SavedHistory, rng: &mut SplitMix64) -> Option<()> {
     fn captured(operation: &mut Operation) -> Option<&mut i64> {
         let Operation::Order(command) = operation else {

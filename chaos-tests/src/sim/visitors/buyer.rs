@@ -1,7 +1,7 @@
 //! Buyers of orders. Each places orders over one or two venues, sometimes a bundle, pays at the provider and confirms.
 //! Some release the order, leave without paying, pay twice or too late, or never come back after they have paid. Some
-//! cancel an order later, or a line of it, or exchange places for others. If a router dies during a request, the buyer repeats the request, perhaps at
-//! the other router; releases and cancellations are not repeated.
+//! cancel an order later, or a line of it, or exchange places for others. If a router dies during a request, the buyer
+//! repeats the request, perhaps at the other router; releases and cancellations are not repeated.
 
 use std::ops::Range;
 use std::sync::Arc;

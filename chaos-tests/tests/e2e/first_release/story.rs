@@ -36,13 +36,14 @@ const MEMBERS: [u8; 32] = [7; 32];
 /// Log entries that the node keeps: few, so that the first day is purged from its log.
 const KEPT_LOG_ENTRIES: u64 = 50;
 
-/// Uptime probes per shard, to fill the log: more entries than a checkpoint needs before it flushes and purges.
+/// Number of health probes for each shard. Each writes to the Raft log, which must grow long enough for the node to
+/// take a snapshot and purge old entries.
 const PROBES_PER_SHARD: u64 = 300;
 
 /// The two days of the story, each with the day after it.
 const DAYS: [(&str, &str); 2] = [("2026-03-26", "2026-03-27"), ("2026-03-27", "2026-03-28")];
 
-/// 10:05 in Lisbon: the slot of 10:00 has begun, and tickets for 11:00 are already valid.
+/// 10:05 in Lisbon: the slot of 10:00 has begun, and the gate, which admits early, already accepts tickets for 11:00.
 fn morning(day: &str) -> Timestamp {
     format!("{day}T10:05:00Z").parse().unwrap()
 }
@@ -354,7 +355,7 @@ async fn until_purged(cluster: &Cluster) {
             let replicas = cluster.replicas_of(shard).await;
             let (_, replica) = replicas.first().ok_or("no answer")?;
             match replica.purged {
-                0 => Err(format!("{} entries are there", replica.last_log)),
+                0 => Err(format!("none of the {} log entries is purged yet", replica.last_log)),
                 _ => Ok(()),
             }
         })
@@ -388,7 +389,8 @@ fn write(name: &str, data: &Path, answers: Option<(&Recording, &[Exchange])>) {
     print_uncaptured(format!("{} exchanges in {}", exchanges.len(), fixture.display()));
 }
 
-/// Records the responses to all read requests and to all repeated commands, which are answered from stored results.
+/// Sends all read requests, sends the earlier commands again, and records the responses. The repeated commands are
+/// answered from stored results.
 async fn record(story: &Story<'_>, moment: Timestamp) -> (Recording, Vec<Exchange>) {
     let mut exchanges = Vec::new();
     for (path, token) in story.read_requests() {
@@ -470,7 +472,7 @@ async fn write_fixtures_of_two_days() {
     let begun = std::time::Instant::now();
     let mut cluster = start(morning(DAYS[1].0)).await;
     until_purged(&cluster).await;
-    // The following entries exist only in the log, because the node is killed before it flushes its rows.
+    // All changes from here on exist only in the Raft log, because the node is killed before it flushes its database.
     cluster.import(&NETWORK.replace("price: 1400", "price: 1500")).await;
     let mut story = Story {
         cluster: &cluster,
@@ -512,7 +514,8 @@ async fn write_fixtures_of_two_days() {
     super::copy(&backups, &fixtures().join("backup"));
 }
 
-/// A cluster that stays at version 3, because it was used before its nodes had agreed on a newer version.
+/// A cluster whose data format stays at version 3. A new cluster raises the version by itself only while it is unused,
+/// and this one is used first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "writes a fixture again, with the programs of the first release"]
 async fn write_the_fixture_of_version_3() {

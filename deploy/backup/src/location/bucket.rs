@@ -17,7 +17,8 @@ use super::diagnosis::requires_checksum;
 const REQUEST_TIMEOUT: &str = "5 minutes";
 
 /// How long after the first attempt another one may begin. All attempts have the same signature, which S3 accepts for
-/// 15 minutes, and the last attempt may take 5 minutes. With a longer `AWS_TIMEOUT`, a last attempt can fail because of that limit.
+/// 15 minutes, and the last attempt may take 5 minutes. With a longer `AWS_TIMEOUT`, a last attempt can fail because of
+/// that limit.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(8 * 60);
 
 /// A bucket. Cheap to clone.

@@ -117,7 +117,7 @@ fn possible_loss(found: &Salvage) -> String {
     if !found.lost.is_empty() {
         let lost: Vec<String> = found.lost.iter().map(u64::to_string).collect();
         text.push_str(&format!(
-            "\nWARNING: all bookings of shard {} are lost. Import the catalogue again; its venues then start without bookings.",
+            "\nWARNING: all bookings of shard {} are lost. Import the catalogue again; the venues of lost shards then start without bookings, and all others keep theirs.",
             lost.join(", ")
         ));
     }

@@ -1,5 +1,5 @@
-//! Probe: a prober holds a place in the shard's reserve, or releases it. Every router has a prober, which regularly tests
-//! whether each shard accepts bookings. The reserve is a few places in each shard that only probers use.
+//! Probe: a prober holds a place in the shard's reserve, or releases it. Every router has a prober, which regularly
+//! tests whether each shard accepts bookings. The reserve is a few places in each shard that only probers use.
 //!
 //! A probe takes the same path as a booking (log, quorum, rows), but writes nothing that a venue could see: no record,
 //! event or ledger line. Repeated or late probes change nothing.
@@ -9,8 +9,8 @@ use crate::inventory::{CommandError, Transaction};
 use crate::outcome::{Outcome, Refusal, RefusalCode};
 use crate::state::{Prober, RESERVE_PLACES};
 
-/// A prober that sent nothing for this long, in log time, makes room for another one. Until then its place stays reserved
-/// for it, even while it holds nothing.
+/// A prober that sent nothing for this long, in log time, makes room for another one. Until then its place stays
+/// reserved for it, even while it holds nothing.
 const FORGOTTEN_AFTER_MS: i64 = 60_000;
 
 pub(super) fn probe(transaction: &mut Transaction<'_>, probe: Probe) -> Result<Outcome, CommandError> {

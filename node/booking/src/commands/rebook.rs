@@ -72,9 +72,9 @@ pub(super) struct NewPlaces<'a> {
 }
 
 impl<'a> NewPlaces<'a> {
-    /// Checks that the booking can be exchanged for these lines. The caller checks whether its slots have begun. Changes
-    /// nothing. `held` is a hold of the same visitors
-    /// that will be returned in the same entry, so its places count as free, like those of the booking itself.
+    /// Checks that the booking can be exchanged for these lines. The caller checks whether its slots have begun.
+    /// Changes nothing. `held` is a hold of the same visitors that will be returned in the same entry, so its places
+    /// count as free, like those of the booking itself.
     pub(super) fn check(
         transaction: &mut Transaction<'_>,
         catalogue: &'a Catalogue,
@@ -132,8 +132,8 @@ impl<'a> NewPlaces<'a> {
         self.lines.iter().map(|line| line.total).sum::<i64>() - booking.total()
     }
 
-    /// Frees the booking's places, takes the new ones, and issues their tickets. Posts the old and new prices to the first
-    /// account, from which the second value has moved to another account. The caller stores the booking.
+    /// Frees the booking's places, takes the new ones, and issues their tickets. Posts the old and new prices to the
+    /// first account, from which the second value has moved to another account. The caller stores the booking.
     pub(super) fn replace_lines(
         self,
         transaction: &mut Transaction<'_>,

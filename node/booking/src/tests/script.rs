@@ -46,14 +46,14 @@
 //! report o1 cancelled 0 1400, not-cancelled 0                the answer to `cancel-leg`
 //! report o1 exchange 0 general@15:00 adult=2                 the buyer exchanges the places of leg 0
 //! report o1 hold-for-exchange 0 o1/0+                        the venue holds the new places of exchange 0
-//! report o1 exchanged 0 -500 2, costs-more 0 1400            the answer to `exchange-leg`; 2: the leg's number of lines
-//! report o1 venue-cancelled 1 0 1400                         the venue of leg 1 cancelled visits, for the first time
-//! report o1 refund 0 pending|succeeded|failed|error [0]      error: one that the provider stores; [0]: its round
-//! claim o1 (or o1/1), erase o1                               a worker takes over the task; the contact is erased
-//! wake o1 0, settle o1 0                                     payment 0 has news; staff have paid out refund 0
-//! on-account b1                                              confirms a booking that is paid by a bill
-//! show o1, contact? o1, tasks? 10:00, balance? o1            balance: the sums of its postings at all venues
-//! payments? 2                                                the money at providers on 2027-01-15, for venue 2
+//! report o1 exchanged 0 -500 2, costs-more 0 1400            the answer to `exchange-leg`; 2: the leg's number of
+//! lines report o1 venue-cancelled 1 0 1400                         the venue of leg 1 cancelled visits, for the first
+//! time report o1 refund 0 pending|succeeded|failed|error [0]      error: one that the provider stores; [0]: its round
+//! claim o1 (or o1/1), erase o1                               a worker takes over the task; the contact is erased wake
+//! o1 0, settle o1 0                                     payment 0 has news; staff have paid out refund 0 on-account b1
+//! confirms a booking that is paid by a bill show o1, contact? o1, tasks? 10:00, balance? o1            balance: the
+//! sums of its postings at all venues payments? 2                                                the money at providers
+//! on 2027-01-15, for venue 2
 //! ```
 //!
 //! `rules 1` applies everything that follows with the first release's rules. `cancel b1 0 cash=till-1` (or `cash=card`)
