@@ -120,8 +120,21 @@ fn is_installed(program: &str, flag: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "make test-all: nginx and HAProxy keep idle connections"]
-async fn a_hold_succeeds_after_an_idle_minute_behind_nginx_and_haproxy() {
+#[ignore = "make test-all: nginx and HAProxy forward requests"]
+async fn holds_succeed_behind_nginx_and_haproxy() {
+    hold_behind_balancers(Duration::ZERO).await;
+}
+
+mod nightly {
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    #[ignore = "make nightly: nginx and HAProxy keep idle connections"]
+    async fn a_hold_succeeds_after_an_idle_minute_behind_nginx_and_haproxy() {
+        super::hold_behind_balancers(super::IDLE_TIME).await;
+    }
+}
+
+/// Books through each balancer, leaves the connections idle for a time, and books again.
+async fn hold_behind_balancers(idle_time: Duration) {
     if !is_installed("nginx", "-v") || !is_installed("haproxy", "-v") {
         return;
     }
@@ -187,7 +200,7 @@ async fn a_hold_succeeds_after_an_idle_minute_behind_nginx_and_haproxy() {
         let own: BTreeSet<String> = connections_to(router).difference(&before).cloned().collect();
         visitors.push((name, stream, own));
     }
-    tokio::time::sleep(IDLE_TIME).await;
+    tokio::time::sleep(idle_time).await;
     let kept = connections_to(router);
     for (name, mut stream, own) in visitors {
         assert!(
