@@ -64,7 +64,7 @@ setup: ## installs compilers and libclang, and compiles RocksDB, if they are mis
 	@.ci/setup
 
 demo: setup ## builds, starts a cluster of real processes, imports a museum network, and prints a curl command that books
-	@$(CARGO) build $(FLAGS) $(SHIPPED) --bin rotunda-payment-provider
+	@$(CARGO) build $(FLAGS) $(SHIPPED)
 	@exec '$(BIN)/rotunda' demo $(DEMO_ARGS)
 
 build: setup ## builds rotunda, rotunda-node and rotunda-router, and prints where they are

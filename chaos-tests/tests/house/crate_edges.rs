@@ -76,6 +76,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-contacts",
             "rotunda-node",
             "rotunda-overview",
+            "rotunda-payment-provider",
             "rotunda-payments",
             "rotunda-protocol",
             "rotunda-router",

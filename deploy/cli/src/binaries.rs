@@ -10,8 +10,6 @@ use crate::failure::Failure;
 pub(crate) struct Binaries {
     pub(crate) node: PathBuf,
     pub(crate) router: PathBuf,
-    /// The fake payment provider of the demo. No package contains it, because no museum needs it.
-    pub(crate) payment_provider: Option<PathBuf>,
 }
 
 impl Binaries {
@@ -30,7 +28,6 @@ impl Binaries {
         Ok(Binaries {
             node: program(&folder, "rotunda-node")?,
             router: program(&folder, "rotunda-router")?,
-            payment_provider: Some(folder.join("rotunda-payment-provider")).filter(|path| path.is_file()),
         })
     }
 }

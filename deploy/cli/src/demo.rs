@@ -30,6 +30,7 @@ use self::certificates::Certificates;
 use self::first_booking::Offer;
 use self::fleet::{Event, Fleet, Kind, Plan};
 use self::folder::Folder;
+pub(crate) use self::payment_provider::COMMAND as PAYMENT_PROVIDER_COMMAND;
 use self::plans::Plans;
 use self::progress::Step;
 use crate::args::DemoArguments;
@@ -122,18 +123,10 @@ async fn run_cluster(
     wait_for_leaders(fleet, &cluster, arguments.shards, &step, deadline).await?;
     step.done(&counted(arguments.shards, "shard has a leader", "shards have leaders"));
 
-    match payment_provider {
-        Some(plan) => {
-            let step = Step::begin("starting the payment provider");
-            fleet.start(plan)?;
-            wait_until_ready(fleet, Kind::PaymentProvider, "/demo/book", &step, deadline).await?;
-            step.done("a fake payment provider is running");
-        }
-        None => eprintln!(
-            "rotunda-payment-provider is not beside {}, so nobody can pay online in this demo. `make demo` builds it.",
-            binaries.router.display()
-        ),
-    }
+    let step = Step::begin("starting the payment provider");
+    fleet.start(payment_provider)?;
+    wait_until_ready(fleet, Kind::PaymentProvider, "/demo/book", &step, deadline).await?;
+    step.done("a fake payment provider is running");
 
     let step = Step::begin("starting routers");
     let router_address = routers.first().map(Plan::url).unwrap_or_default();
@@ -152,12 +145,8 @@ async fn run_cluster(
     let offers = first_bookings(fleet, &router, deadline).await?;
     step.done(&format!("{} venues can be booked", offers.len()));
 
-    let order = match fleet.of_kind(Kind::PaymentProvider).next() {
-        Some(_) => first_order::find(&router)
-            .await
-            .map_err(|error| error.into_failure(&router, "looking for a bundle"))?,
-        None => None,
-    };
+    let order = first_order::find(&router).await;
+    let order = order.map_err(|error| error.into_failure(&router, "looking for a bundle"))?;
 
     if let Some(path) = &arguments.ready_file {
         ready_file::write(path, fleet, &token)?;

@@ -4,7 +4,7 @@
 //! `health`, `top`, `log` and `debug` call the admin ports of single processes. `backup create`, `node add`, `node
 //! remove` and `node balance` call the nodes' gRPC ports, because a backup is too large for the HTTP API, and because a
 //! lost node must be replaceable while no router runs. `demo` starts a cluster on this machine. `certs`, `config`,
-//! `contacts`, `payments check` and the other `backup` commands need no cluster.
+//! `contacts new-key`, `payments check` and the other `backup` commands need no cluster.
 //!
 //! The servers in production are `rotunda-node` and `rotunda-router`; they do not depend on this command.
 //!
@@ -51,6 +51,12 @@ use crate::args::{Arguments, Command, NodeArguments, NodeCommand};
 use crate::failure::Failure;
 
 fn main() -> ExitCode {
+    if std::env::args_os()
+        .nth(1)
+        .is_some_and(|first| first == demo::PAYMENT_PROVIDER_COMMAND)
+    {
+        return rotunda_payment_provider::program::main(std::env::args_os().skip(1));
+    }
     let arguments = Arguments::parse();
     let runtime = match tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)

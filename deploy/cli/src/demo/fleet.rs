@@ -33,7 +33,7 @@ pub(crate) enum Kind {
     Node,
     /// `rotunda-router`.
     Router,
-    /// `rotunda-payment-provider`.
+    /// The fake payment provider.
     PaymentProvider,
 }
 

@@ -9,13 +9,16 @@ use std::path::{Path, PathBuf};
 use super::fleet::{Kind, Plan};
 use crate::failure::Failure;
 
+/// With this first argument, `rotunda` runs the fake provider. So every installation has it, without a fourth program.
+pub(crate) const COMMAND: &str = "demo-payment-provider";
+
 /// The provider's name in orders and in the path of its webhooks.
 const NAME: &str = "demo";
 
 /// Maximum number of requests a second that a router sends to each endpoint. The fake provider has no limit.
 const REQUESTS_PER_SECOND: u32 = 10_000;
 
-/// The events that the provider sends to a router. `docs/http-api.md` also recommends the two events of delayed payment
+/// The events that the provider sends to a router. `docs/payments.md` also recommends the two events of delayed payment
 /// methods, which the fake provider does not have.
 const EVENTS: &str =
     "checkout.session.completed,refund.updated,refund.failed,charge.dispute.created,charge.dispute.closed";
@@ -24,12 +27,10 @@ const EVENTS: &str =
 ///
 /// # Errors
 /// If a file cannot be written.
-pub(super) fn plan(
-    program: &Path,
-    folder: &Path,
-    address: SocketAddr,
-    router: &str,
-) -> Result<(Plan, PathBuf), Failure> {
+pub(super) fn plan(folder: &Path, address: SocketAddr, router: &str) -> Result<(Plan, PathBuf), Failure> {
+    let program = std::env::current_exe().map_err(|error| {
+        Failure::failed(format!("cannot find this program's own file: {error}")).next("mount /proc")
+    })?;
     let secret_key = format!("sk_test_{:032x}", rand::random::<u128>());
     let webhook_secret = format!("whsec_{:032x}", rand::random::<u128>());
     let secret_key_file = write(folder.join("payment-key"), &secret_key)?;
@@ -37,8 +38,9 @@ pub(super) fn plan(
     let plan = Plan {
         kind: Kind::PaymentProvider,
         id: 1,
-        program: program.to_owned(),
+        program,
         arguments: vec![
+            COMMAND.to_owned(),
             "--listen".to_owned(),
             address.to_string(),
             "--state".to_owned(),
@@ -95,7 +97,7 @@ mod tests {
     fn only_the_user_can_read_the_keys_and_no_command_line_has_them() {
         let folder = tempfile::tempdir().unwrap();
         let address = SocketAddr::from(([127, 0, 0, 1], 1));
-        let (plan, settings) = plan(Path::new("program"), folder.path(), address, "http://127.0.0.1:2").unwrap();
+        let (plan, settings) = plan(folder.path(), address, "http://127.0.0.1:2").unwrap();
         for name in ["payment-key", "payment-webhook-secret", "router.toml"] {
             let mode = folder.path().join(name).metadata().unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o600, "{name}");

@@ -22,7 +22,7 @@ pub(super) struct Plans {
     pub(super) nodes: Vec<Plan>,
     pub(super) routers: Vec<Plan>,
     /// `None` if its program is missing.
-    pub(super) payment_provider: Option<Plan>,
+    pub(super) payment_provider: Plan,
 }
 
 /// Plans all processes. Writes the settings of the payment provider, and the keys that encrypt e-mail addresses.
@@ -84,18 +84,13 @@ pub(super) fn plan(
             log: folder.join(format!("router-{id}.log")),
         });
     }
-    let payment_provider = match (&binaries.payment_provider, routers.first()) {
-        (Some(program), Some(router)) => {
-            let (plan, settings) = payment_provider::plan(program, folder, address()?, &router.url())?;
-            for router in &mut routers {
-                router
-                    .arguments
-                    .extend(owned(&["--config", &settings.display().to_string()]));
-            }
-            Some(plan)
-        }
-        _ => None,
-    };
+    let webhook_receiver = routers.first().map(Plan::url).unwrap_or_default();
+    let (payment_provider, settings) = payment_provider::plan(folder, address()?, &webhook_receiver)?;
+    for router in &mut routers {
+        router
+            .arguments
+            .extend(owned(&["--config", &settings.display().to_string()]));
+    }
     Ok(Plans {
         nodes,
         routers,
