@@ -16,9 +16,11 @@ use crate::cluster::http;
 use crate::process::{CommandSpec, Process};
 use crate::{binaries, ports, wait};
 
+/// A limit of requests a second that no run reaches.
+pub const UNLIMITED: u32 = 100_000;
 /// The provider's name in the routers' settings.
 const NAME: &str = "fake";
-/// The events that routers need: those in `docs/http-api.md`, except the two for asynchronous payments, which the fake
+/// The events that routers need: those in `docs/payments.md`, except the two for asynchronous payments, which the fake
 /// provider never sends.
 const EVENTS: &str =
     "checkout.session.completed,refund.updated,refund.failed,charge.dispute.created,charge.dispute.closed";
@@ -64,11 +66,13 @@ pub struct BookedPayment {
     pub captured: i64,
     /// What it has returned, or is returning.
     pub refunded: i64,
+    /// All its fees.
+    pub fee: i64,
 }
 
 impl PaymentProvider {
     /// Chooses keys and an address, and writes settings for routers to `folder`. Each router may then send this many
-    /// requests a second to each endpoint.
+    /// requests a second.
     ///
     /// # Panics
     /// If a file cannot be written.
@@ -85,7 +89,8 @@ impl PaymentProvider {
         };
         let settings = format!(
             "[[payment_provider]]\nname = \"{NAME}\"\nkind = \"stripe\"\napi_url = \"{url}\"\n\
-             requests_per_second = {requests_per_second}\nsecret_key_file = \"{}\"\nwebhook_secret_file = \"{}\"\n",
+             requests_per_second = {requests_per_second}\naccount_requests_per_second = {requests_per_second}\n\
+             secret_key_file = \"{}\"\nwebhook_secret_file = \"{}\"\n",
             write("payment-key", &secret_key),
             write("payment-webhook-secret", &webhook_secret),
         );
@@ -211,17 +216,37 @@ impl PaymentPage {
     /// # Errors
     /// If the provider does not answer.
     pub async fn book(&self) -> Result<Vec<BookedPayment>, String> {
-        #[derive(Deserialize)]
-        struct Book {
-            payments: Vec<BookedPayment>,
-        }
+        serde_json::from_value(self.book_as_json().await?["payments"].take()).map_err(|error| error.to_string())
+    }
+
+    /// The response to `GET /demo/book`.
+    ///
+    /// # Errors
+    /// If the provider does not answer.
+    pub async fn book_as_json(&self) -> Result<Value, String> {
         let request = self
             .http
             .get(format!("{}/demo/book", self.url))
             .timeout(REQUEST_TIMEOUT);
         let response = request.send().await.map_err(|error| format!("{error:?}"))?;
-        let book: Book = response.json().await.map_err(|error| format!("{error:?}"))?;
-        Ok(book.payments)
+        response.json().await.map_err(|error| format!("{error:?}"))
+    }
+
+    /// Lets a third of all requests be slow, fail or lose their response, and disturbs most webhooks.
+    ///
+    /// # Panics
+    /// If the provider refuses.
+    pub async fn make_flaky(&self) {
+        self.set_faults(json!([
+            { "fault": "error_after_effect", "chance": 10 },
+            { "fault": "error_before_effect", "chance": 5 },
+            { "fault": "lost_after_effect", "chance": 10 },
+            { "fault": "slow_before_effect", "chance": 10, "delay_ms": 1_000 },
+            { "fault": "webhook_never", "chance": 30 },
+            { "fault": "webhook_late", "chance": 30, "delay_ms": 1_000 },
+            { "fault": "webhook_twice", "chance": 30, "delay_ms": 500 }
+        ]))
+        .await;
     }
 
     /// Replaces the provider's faults. `rotunda-payment-provider --help` lists them.

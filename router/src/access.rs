@@ -182,6 +182,8 @@ matrix! {
     WEBHOOK        [x x x x x x x]  Any      Nobody   Change;
     SEE_ATTENTION  [- - x - - x x]  Filtered Nobody   Report;
     SETTLE_REFUND  [- - x - - x x]  Venue    Staff    Change;
+    RECONCILE      [- - - - - - x]  Cluster  Nobody   Admin;
+    REKEY_CONTACTS [- - - - - - x]  Cluster  Nobody   Admin;
     IMPORT         [- - - - - - x]  Network  Staff    Admin;
     SEE_CLUSTER    [- - - - - - x]  Cluster  Nobody   Admin;
     CREATE_TOKEN   [- - - - - - x]  Network  Nobody   Admin;

@@ -223,6 +223,8 @@ fn documented_routes() -> Routes {
         .route(access::WEBHOOK, routes!(orders::payments::webhook)) // POST /v1/payment-webhooks/{provider}
         .route(access::SEE_ATTENTION, routes!(orders::attention::list)) // GET  /v1/admin/orders/attention
         .route(access::SETTLE_REFUND, routes!(orders::attention::settle)) // POST /v1/admin/orders/{order}/refunds/{refund}/settle
+        .route(access::RECONCILE, routes!(orders::reconcile::reconcile)) // POST /v1/admin/payments/reconcile
+        .route(access::REKEY_CONTACTS, routes!(orders::contact::rekey)) // POST /v1/admin/venues/{venue}/contacts/rekey
         .route(access::SEE_TICKET, routes!(tickets::get)) // GET  /v1/tickets/{ticket}
         .route(access::SEE_TICKET, routes!(tickets::svg)) // GET  /v1/tickets/{ticket}/qr.svg
         .route(access::SEE_TICKET, routes!(tickets::png)) // GET  /v1/tickets/{ticket}/qr.png

@@ -5,6 +5,8 @@
 //! whose provider did not answer, or whose time to pay is over. Every router runs this loop. Before a router does a
 //! task, it claims the task through the log, so that the loops of other routers leave it alone for a while.
 
+mod measured;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +29,7 @@ use rotunda_protocol::version::ORDERS;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
+use self::measured::MeasuredProvider;
 use crate::backend::{Backend, ClientError};
 use crate::trace::RandomSource;
 
@@ -71,9 +74,12 @@ impl Cluster for OrderCluster {
     fn query(&self, query: Query) -> BoxFuture<'_, Result<Answer, ClusterError>> {
         Box::pin(async move {
             let answered = self.backend.query(&query, None, Instant::now() + CALL_DEADLINE).await;
-            answered
-                .map(|answered| answered.answer)
-                .map_err(|error| ClusterError(error.to_string()))
+            match answered {
+                Ok(answered) => Ok(answered.answer),
+                // A provider's statement also has the orders of other clusters that use the same account.
+                Err(ClientError::UnknownVenue) => Ok(Answer::NotFound),
+                Err(error) => Err(ClusterError(error.to_string())),
+            }
         })
     }
 
@@ -94,7 +100,7 @@ pub fn connect(settings: &[ProviderSetting]) -> Result<BTreeMap<String, Arc<dyn 
     let connect = |setting: &ProviderSetting| {
         // The name of the cluster in idempotency keys. It can be the same for all clusters, because the numbers of
         // their orders at providers differ anyway.
-        let provider: Arc<dyn Provider> = Arc::new(setting.connect("rotunda")?);
+        let provider: Arc<dyn Provider> = Arc::new(MeasuredProvider::new(&setting.name, setting.connect("rotunda")?));
         Ok((setting.name.clone(), provider))
     };
     settings.iter().map(connect).collect()

@@ -1,6 +1,6 @@
 //! Validates the e-mail addresses and languages of buyers, and encrypts them before they become part of a command for
 //! the cluster. The route that places orders calls [`Contacts::seal`]. [`Contacts::open`] is for sending mails to
-//! buyers, and [`Contacts::rewrap`] for replacing the operator's keys. No router does either yet.
+//! buyers, which no router does yet.
 //!
 //! `rotunda_contacts` does the encryption, with the keys in the file that the setting `contact_keys_file` names. A
 //! router without valid keys starts and sells tickets. It refuses only orders with an e-mail address.
@@ -96,11 +96,10 @@ impl Contacts {
         self.keys.load().as_ref()?.open(contact)
     }
 
-    /// Encrypts a contact for the newest key, so that the operator can delete the older one. `None` if there is no
-    /// newer key, or if the contact cannot be decrypted.
+    /// The keys in use; `None` if the file was never valid.
     #[must_use]
-    pub fn rewrap(&self, contact: &Contact) -> Option<Contact> {
-        self.keys.load().as_ref()?.rewrap(contact)
+    pub fn keys(&self) -> Option<Arc<ContactKeys>> {
+        self.keys.load_full()
     }
 }
 

@@ -216,6 +216,7 @@ impl Sale<'_> {
             transaction_id: None,
             is_disputed: false,
             news_count: order.order.news_count,
+            fees: Vec::new(),
         };
         match step {
             Instruction::CreatePayment(payment) => Report::PaymentCreated {

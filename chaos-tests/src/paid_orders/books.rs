@@ -15,7 +15,7 @@ use crate::wait;
 
 /// How long orders may take to settle after the last fault. A worker's pauses between attempts grow up to ten minutes,
 /// but the faults of tests are too short for that.
-const SETTLE_TIMEOUT: Duration = Duration::from_secs(180);
+pub const SETTLE_TIMEOUT: Duration = Duration::from_secs(180);
 /// Orders that are read at the same time.
 const CONCURRENT: usize = 16;
 
@@ -43,6 +43,8 @@ pub struct BooksReport {
     pub captured: i64,
     /// Money that it has returned.
     pub refunded: i64,
+    /// Its fees.
+    pub fees: i64,
 }
 
 impl fmt::Display for BooksReport {
@@ -53,11 +55,12 @@ impl fmt::Display for BooksReport {
             tickets,
             captured,
             refunded,
+            fees,
         } = self;
         write!(
             f,
             "{paid_orders} paid orders with {tickets} tickets, {unpaid_orders} without; captured {captured}, refunded \
-             {refunded}"
+             {refunded}, fees {fees}"
         )
     }
 }
@@ -89,6 +92,7 @@ impl Books<'_> {
         for payment in self.page.book().await? {
             report.captured += payment.captured;
             report.refunded += payment.refunded;
+            report.fees += payment.fee;
             if payment.status == "requires_capture" {
                 return Err(format!(
                     "the payment of {} is neither captured nor voided",
@@ -140,13 +144,13 @@ impl Books<'_> {
             ));
         }
         report.tickets = tickets.len();
-        self.compare_ledgers(expected, tickets.len()).await?;
+        self.compare_ledgers(expected, report.fees, tickets.len()).await?;
         Ok(report)
     }
 
-    /// Compares the sums of the accounts over all venues' ledgers with the price of the orders and the number of
-    /// tickets.
-    async fn compare_ledgers(&self, expected: i64, tickets: usize) -> Result<(), String> {
+    /// Compares the sums of the accounts over all venues' ledgers with the price of the orders, the provider's fees and
+    /// the number of tickets.
+    async fn compare_ledgers(&self, expected: i64, fees: i64, tickets: usize) -> Result<(), String> {
         let mut accounts: BTreeMap<String, i64> = BTreeMap::new();
         let mut places = 0;
         for venue in self.venues {
@@ -173,13 +177,17 @@ impl Books<'_> {
         }
         let of = |name: &str| accounts.get(name).copied().unwrap_or(0);
         let sold = -(of("sales") + of("tax"));
-        let is_balanced = of("provider") == expected && sold == expected && of("clearing") == 0 && of("takings") == 0;
+        let is_balanced = of("provider") == expected - fees
+            && of("fees") == fees
+            && sold == expected
+            && of("clearing") == 0
+            && of("takings") == 0;
         if is_balanced && usize::try_from(places) == Ok(tickets) {
             return Ok(());
         }
         Err(format!(
             "the ledgers have {accounts:?} and {places} places, but the orders are worth {expected} and have {tickets} \
-             tickets"
+             tickets, and the fees are {fees}"
         ))
     }
 }

@@ -126,6 +126,7 @@ impl Routers {
             webhook_secrets: vec![Secret::new(WEBHOOK_SECRET)],
             api_url: "http://provider".to_owned(),
             requests_per_second: 100,
+            account_requests_per_second: 400,
             methods: Vec::new(),
         };
         let stripe: Arc<dyn Provider> = Arc::new(Stripe::new(options, Arc::new(self.0.provider.clone())));

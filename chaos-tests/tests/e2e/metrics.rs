@@ -23,6 +23,8 @@ const ABSENT_WHEN_HEALTHY: &[(Metric, &str)] = &[
         node::WATCHES_DROPPED,
         "a router read too slowly, or its replica lost the leader",
     ),
+    (router::PAYMENT_CALLS, "a buyer paid"),
+    (router::PAYMENT_CALL_SECONDS, "a buyer paid"),
     (router::EVENT_STREAMS, "a client opened an event stream"),
     (
         router::EVENT_STREAMS_DROPPED,

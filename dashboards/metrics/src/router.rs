@@ -49,6 +49,10 @@ metrics! {
         "Orders and legs of orders for which something was due when this router last looked.";
     ORDER_STUCK = Gauge Seconds "rotunda_order_stuck_seconds" []
         "How long the oldest order that is stuck has made no progress, after several attempts; 0 if there is none.";
+    PAYMENT_CALLS = Counter Count "rotunda_payment_calls_total" ["provider" "call" "outcome"]
+        "Calls to payment providers, by outcome: ok, unavailable, failed, refused or wrong_setting.";
+    PAYMENT_CALL_SECONDS = Histogram Seconds "rotunda_payment_call_duration_seconds" ["provider" "call"]
+        "Duration of a call to a payment provider, including its wait for the rate limit.";
     EVENT_STREAMS_DROPPED = Counter Count "rotunda_router_event_streams_dropped_total" ["reason"]
         "Event streams that this router closed or refused, by reason.";
 }

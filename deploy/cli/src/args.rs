@@ -26,9 +26,10 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use rotunda_tls::files::TlsSettings;
 
 pub(crate) use self::certs::{CertsArguments, CertsCommand, HolderArguments, HolderCommand, RotateArguments};
-pub(crate) use self::contacts::{ContactsArguments, ContactsCommand};
+pub(crate) use self::contacts::{ContactsArguments, ContactsCommand, NewKeyArguments, RekeyArguments};
 pub(crate) use self::payments::{
-    PaymentsArguments, PaymentsCheckArguments, PaymentsCommand, PaymentsListArguments, PaymentsSettleArguments,
+    PaymentsArguments, PaymentsCheckArguments, PaymentsCommand, PaymentsListArguments, PaymentsReconcileArguments,
+    PaymentsSettleArguments,
 };
 pub(crate) use self::token::{TokenArguments, TokenCommand};
 
@@ -63,7 +64,7 @@ pub(crate) enum Command {
     Top(TopArguments),
     /// Verify the ledgers of venues, which record all sales and refunds.
     Ledger(LedgerArguments),
-    /// Try the keys of a payment provider before a router uses them.
+    /// Try a payment provider's keys, compare its statement with the orders, and list orders that need a person.
     Payments(PaymentsArguments),
     /// Create, list and revoke access tokens.
     Token(TokenArguments),

@@ -58,12 +58,12 @@ fn text<'a>(value: &'a Value, name: &str) -> &'a str {
 
 fn money(value: Option<&Value>) -> String {
     let amount = value.and_then(|money| Some((money.get("amount")?.as_i64()?, money.get("currency")?.as_str()?)));
-    amount.map_or_else(|| "-".to_owned(), |(amount, currency)| format!("{amount} {currency}"))
+    amount.map_or_else(|| "-".to_owned(), |(amount, currency)| paint::money(amount, currency))
 }
 
 /// A table with one row for each booking, which contains all of its lines.
 fn table(bookings: &[Value]) -> comfy_table::Table {
-    let mut table = paint::table(["booking", "status", "channel", "slot", "tickets", "total, minor units"]);
+    let mut table = paint::table(["booking", "status", "channel", "slot", "tickets", "total"]);
     for booking in bookings {
         let lines = booking
             .get("lines")
@@ -100,7 +100,7 @@ fn outcome(cancelled: &Value) -> comfy_table::Table {
         "bookings cancelled",
         "holds released",
         "kept: visitor already admitted",
-        "refunded, minor units",
+        "refunded",
     ]);
     let count = |name: &str| cancelled.get(name).map_or_else(|| "-".to_owned(), Value::to_string);
     table.add_row([
@@ -131,7 +131,7 @@ mod tests {
             "2 adult",
             "1 child",
             "T11:00+00:00 (cancelled)",
-            "2800 EUR",
+            "28.00 EUR",
         ] {
             assert!(text.contains(wanted), "{wanted} is missing in\n{text}");
         }

@@ -1,11 +1,13 @@
-//! `rotunda contacts`: manages the file with the keys for buyers' e-mail addresses. It calls no server; the operator
-//! copies the file to the routers.
+//! `rotunda contacts`: manages the keys for buyers' e-mail addresses. `new-key` changes the key file, which the
+//! operator then copies to the routers. `rekey` lets a router move the stored addresses to the newest key.
 
 use rotunda_contacts::key_file::{self, KeyFileError};
+use serde::{Deserialize, Serialize};
 
-use crate::args::{ContactsArguments, ContactsCommand};
+use crate::args::{ContactsArguments, ContactsCommand, NewKeyArguments, Output, RekeyArguments};
 use crate::failure::Failure;
-use crate::say;
+use crate::router::RouterClient;
+use crate::{paint, say};
 
 impl From<KeyFileError> for Failure {
     fn from(error: KeyFileError) -> Self {
@@ -14,8 +16,14 @@ impl From<KeyFileError> for Failure {
 }
 
 /// Runs the command.
-pub(crate) fn run(arguments: ContactsArguments) -> Result<(), Failure> {
-    let ContactsCommand::NewKey(new_key) = arguments.command;
+pub(crate) async fn run(arguments: ContactsArguments) -> Result<(), Failure> {
+    match arguments.command {
+        ContactsCommand::NewKey(arguments) => add_key(arguments),
+        ContactsCommand::Rekey(arguments) => rekey(arguments).await,
+    }
+}
+
+fn add_key(new_key: NewKeyArguments) -> Result<(), Failure> {
     let today = jiff::Zoned::now().date().to_string();
     let key = key_file::add_key(&new_key.file, &today)?;
     // The operator copies this path into the routers' settings, so it must not depend on the current directory.
@@ -29,5 +37,68 @@ pub(crate) fn run(arguments: ContactsArguments) -> Result<(), Failure> {
         say!("next: copy the file to all routers, and run systemctl reload rotunda-router there");
     }
     say!("keep a backup of the file, but not together with the cluster's backups");
+    Ok(())
+}
+
+/// Numbers of addresses, on one page or on all; see `RekeyedContacts` in the HTTP API.
+#[derive(Default, Deserialize, Serialize)]
+struct Rekeyed {
+    key: u32,
+    moved: u64,
+    current: u64,
+    unreadable: u64,
+    #[serde(skip_serializing)]
+    next_cursor: Option<String>,
+}
+
+async fn rekey(arguments: RekeyArguments) -> Result<(), Failure> {
+    let router = RouterClient::from_arguments(&arguments.router)?;
+    let venues = router
+        .venues()
+        .await
+        .map_err(|error| error.into_failure(&router, "listing the venues"))?;
+    let (mut total, mut first_key) = (Rekeyed::default(), None);
+    let progress = paint::spinner();
+    for venue in venues {
+        let path = format!("/v1/admin/venues/{}/contacts/rekey", venue.id);
+        let mut cursor = None;
+        loop {
+            progress.set_message(format!("{}: {} addresses moved so far", venue.id, total.moved));
+            let page = router.work_on_page(&path, &[("cursor", cursor.as_deref())]).await;
+            let page: Rekeyed =
+                page.map_err(|error| error.into_failure(&router, "moving addresses to the newest key"))?;
+            // Behind a balancer, each page may reach another router.
+            total.key = *first_key.get_or_insert(page.key);
+            if page.key != total.key {
+                return Err(Failure::failed(format!(
+                    "routers have different newest keys: {} and {}",
+                    total.key, page.key
+                ))
+                .next("copy the key file to all routers, reload them, and run the command again"));
+            }
+            total.moved += page.moved;
+            total.current += page.current;
+            total.unreadable += page.unreadable;
+            cursor = page.next_cursor;
+            if cursor.is_none() {
+                break;
+            }
+        }
+    }
+    drop(progress);
+    let Rekeyed {
+        key,
+        moved,
+        current,
+        unreadable,
+        ..
+    } = total;
+    match arguments.output {
+        Output::Json => say!("{:#}", serde_json::json!(total)),
+        Output::Table => {
+            say!("addresses: {moved} moved to key {key}, {current} had it already, {unreadable} have a deleted key");
+            say!("next: delete the older keys from the file once you no longer need the backups made until now");
+        }
+    }
     Ok(())
 }

@@ -89,7 +89,7 @@ fn main() -> ExitCode {
             Command::Health(health) => health::run(health).await,
             Command::Config(config) => config::run(config).await,
             Command::Certs(certs) => certs::run(certs),
-            Command::Contacts(contacts) => contacts::run(contacts),
+            Command::Contacts(contacts) => contacts::run(contacts).await,
         }
     });
     match outcome.and_then(|()| out::check_written()) {

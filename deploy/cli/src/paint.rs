@@ -36,3 +36,18 @@ pub(crate) fn good_or_bad(text: impl ToString, good: bool) -> Cell {
         cell
     }
 }
+
+/// Formats an amount in minor units with the decimal places of its currency: `19.00 EUR`.
+pub(crate) fn money(amount: i64, currency: &str) -> String {
+    match currency.parse() {
+        Ok(currency) => rotunda_payments::Money { amount, currency }.to_string(),
+        Err(_) => format!("{amount} minor units of {currency}"),
+    }
+}
+
+/// A line on a terminal's standard error that shows the progress of long work. It disappears when it is dropped.
+pub(crate) fn spinner() -> indicatif::ProgressBar {
+    let spinner = indicatif::ProgressBar::new_spinner();
+    spinner.enable_steady_tick(std::time::Duration::from_millis(100));
+    spinner
+}

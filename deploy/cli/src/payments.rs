@@ -1,11 +1,13 @@
 //! `rotunda payments`: `check` tries an operator's keys with the code that routers use. `list` shows the orders that
-//! need a person, and `settle` records that a failed refund was paid out in another way ([`attention`]).
+//! need a person, and `settle` records that a failed refund was paid out in another way ([`attention`]). [`reconcile`]
+//! compares the provider's statement with the orders.
 //!
 //! `check` calls the payment provider only, not the cluster. Each step is one call of the provider's client, shown
 //! while it runs and again in the result. If a step fails, the test payment is voided before the command ends.
 
 mod attention;
 mod receiver;
+mod reconcile;
 mod report;
 
 use std::sync::Arc;
@@ -15,6 +17,7 @@ use rotunda_payments::payment::{
     Attempt, FrontEnd, NewPayment, NewRefund, Payment, PaymentId, PaymentRef, PaymentState,
 };
 use rotunda_payments::settings::{ProviderKind, ProviderSetting, SettingError};
+use rotunda_payments::statement::{StatementPage, StatementQuery};
 use rotunda_payments::stripe::Stripe;
 use rotunda_payments::{Money, Provider as _, ProviderError, Timestamp};
 use tokio::time::{Instant, sleep, timeout_at};
@@ -48,6 +51,7 @@ pub(crate) async fn run(arguments: PaymentsArguments) -> Result<(), Failure> {
         PaymentsCommand::Check(check) => check,
         PaymentsCommand::List(list) => return attention::list(list).await,
         PaymentsCommand::Settle(settle) => return attention::settle(settle).await,
+        PaymentsCommand::Reconcile(reconcile) => return reconcile::run(reconcile).await,
     };
     let stripe = Arc::new(connect(&check)?);
     let mut report = Report::new(stripe.is_live());
@@ -66,6 +70,7 @@ fn connect(arguments: &PaymentsCheckArguments) -> Result<Stripe, Failure> {
         webhook_secret_env: None,
         api_url: arguments.api_url.clone(),
         requests_per_second: 25,
+        account_requests_per_second: None,
         methods: Vec::new(),
     };
     let unusable = |error: SettingError| {
@@ -161,7 +166,7 @@ impl<'a> Trial<'a> {
         })
     }
 
-    /// The steps after the creation: read and void, or pay, capture and refund.
+    /// The steps after the creation: read and void, or pay, capture, refund and read the statement.
     async fn finish(&mut self, pay: bool, report: &mut Report) -> Result<(), Failure> {
         let state = |payment: &Payment| report::state(payment.state).to_owned();
         let read = async { self.read().await.map_err(failure) };
@@ -188,9 +193,21 @@ impl<'a> Trial<'a> {
             payment: self.payment.clone(),
             amount: self.payment.amount,
             lines: Vec::new(),
+            known_marks: Vec::new(),
         };
         let refund = repeat(self.began, |attempt| self.stripe.refund(&refund, attempt));
         report.step("refunding the payment", refund, report::refund).await?;
+        let query = StatementQuery {
+            from: self.began.plus_minutes(-60),
+            to: now().plus_minutes(60),
+            cursor: None,
+        };
+        let statement = repeat(self.began, |_| self.stripe.statement(&query));
+        let described = |page: &StatementPage| {
+            let lines = page.lines.iter().filter(|line| line.payment == self.payment.id);
+            format!("{} lines about this payment so far", lines.count())
+        };
+        report.step("reading the statement", statement, described).await?;
         Ok(())
     }
 
@@ -338,6 +355,7 @@ mod tests {
             webhook_secrets: Vec::new(),
             api_url: "https://stripe.invalid".to_owned(),
             requests_per_second: 25,
+            account_requests_per_second: 25,
             methods: Vec::new(),
         };
         let arguments = PaymentsCheckArguments {

@@ -3,18 +3,21 @@
 //! Parts of a response that a command only prints are kept as `serde_json::Value`, so that an older command also shows
 //! new fields of a newer router.
 
+mod error;
+
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use reqwest::{Method, RequestBuilder, StatusCode};
-use rotunda_tls::https_client::ServerCertificateError;
+use reqwest::{Method, RequestBuilder};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+pub(crate) use self::error::RouterError;
+use self::error::{Problem, problem_error, request_error};
 use crate::args::RouterArguments;
 use crate::failure::Failure;
-use crate::http::{self, error_chain};
+use crate::http;
 
 /// Deadline of an import, which creates months of slots for every venue before the router replies. It is longer than
 /// the router's own deadline of two minutes, after which the router still reports how far the import got.
@@ -29,39 +32,6 @@ pub(crate) struct RouterClient {
     base: String,
     token: Option<String>,
     http: reqwest::Client,
-}
-
-/// Why a request failed.
-#[derive(Debug)]
-pub(crate) enum RouterError {
-    /// There was no reply.
-    Unreachable(String),
-    /// The router's certificate could not be verified; no request was sent.
-    Untrusted(ServerCertificateError),
-    /// The router refused the request.
-    Rejected(Box<Problem>),
-    /// The reply could not be parsed.
-    InvalidResponse(String),
-}
-
-/// The router's error body, `application/problem+json`.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct Problem {
-    pub(crate) title: String,
-    pub(crate) status: u16,
-    pub(crate) detail: String,
-    pub(crate) code: String,
-    pub(crate) errors: Vec<InvalidField>,
-}
-
-/// An invalid field of the request.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct InvalidField {
-    /// JSON pointer to the field.
-    pub(crate) pointer: String,
-    pub(crate) detail: String,
 }
 
 /// A venue in the list of venues; only the field that commands need.
@@ -225,6 +195,30 @@ impl RouterClient {
     pub(crate) async fn settle_refund(&self, order: &str, refund: u16) -> Result<Value, RouterError> {
         let path = format!("/v1/admin/orders/{order}/refunds/{refund}/settle");
         send_request(self.request(Method::POST, &path)).await
+    }
+
+    /// Requests a page of long work that can be repeated, such as the comparison of a statement. Tries again if the
+    /// router ran out of time, because it keeps what it has done. `parameters` without a value are left out.
+    pub(crate) async fn work_on_page<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        parameters: &[(&str, Option<&str>)],
+    ) -> Result<T, RouterError> {
+        const ATTEMPTS: u32 = 5;
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        query.extend_pairs(parameters.iter().filter_map(|(name, value)| Some((name, (*value)?))));
+        let path = format!("{path}?{}", query.finish());
+        // Longer than the router's own deadline, so that its answer arrives.
+        let request = || self.request(Method::POST, &path).timeout(3 * REQUEST_DEADLINE);
+        for _ in 1..ATTEMPTS {
+            match send_request(request()).await {
+                Err(error @ RouterError::Rejected(_)) if error.is_temporary() => {
+                    tokio::time::sleep(Duration::from_secs(2)).await;
+                }
+                result => return result,
+            }
+        }
+        send_request(request()).await
     }
 
     /// Creates a token. The response contains its secret.
@@ -417,110 +411,11 @@ async fn send_request<T: DeserializeOwned>(request: RequestBuilder) -> Result<T,
     serde_json::from_slice(&body).map_err(|error| RouterError::InvalidResponse(format!("HTTP {status}: {error}")))
 }
 
-fn request_error(error: reqwest::Error) -> RouterError {
-    match ServerCertificateError::find_in(&error) {
-        Some(error) => RouterError::Untrusted(error),
-        None => RouterError::Unreachable(error_chain(&error)),
-    }
-}
-
-fn problem_error(status: StatusCode, body: &[u8]) -> RouterError {
-    let mut problem: Problem = serde_json::from_slice(body).unwrap_or_default();
-    problem.status = status.as_u16();
-    if problem.title.is_empty() {
-        problem.title = status.canonical_reason().unwrap_or("refused").to_owned();
-    }
-    RouterError::Rejected(Box::new(problem))
-}
-
-impl RouterError {
-    /// Whether the same request may succeed later.
-    pub(crate) fn is_temporary(&self) -> bool {
-        match self {
-            RouterError::Unreachable(_) => true,
-            RouterError::Rejected(problem) => matches!(problem.status, 429 | 502..=504),
-            RouterError::Untrusted(_) | RouterError::InvalidResponse(_) => false,
-        }
-    }
-
-    /// Converts the error to the command's failure, with the next step.
-    pub(crate) fn into_failure(self, router: &RouterClient, what: &str) -> Failure {
-        match self {
-            RouterError::Unreachable(detail) => {
-                Failure::unreachable(format!("{what}: no answer from {}", router.base()))
-                    .detail(detail)
-                    .next(HOW_TO_NAME_A_ROUTER)
-            }
-            RouterError::Untrusted(error) => {
-                let problem = format!("{what}: the certificate of {} is not trusted", router.base());
-                Failure::failed(problem)
-                    .detail(error.to_string())
-                    .next(certificate_remedy(&error))
-            }
-            RouterError::InvalidResponse(detail) => {
-                Failure::failed(format!("{what}: {} sent an invalid reply", router.base()))
-                    .detail(detail)
-                    .next("check that this is the public address of a Rotunda router, not its admin port")
-            }
-            RouterError::Rejected(problem) => problem.into_failure(what),
-        }
-    }
-}
-
-fn certificate_remedy(error: &ServerCertificateError) -> &'static str {
-    match error {
-        ServerCertificateError::UnknownIssuer => {
-            "give the certificate of the authority that signed it, with --door-ca FILE or ROTUNDA_DOOR_CA"
-        }
-        ServerCertificateError::WrongName(_) => "use a name that the certificate contains: --router https://NAME:PORT",
-        ServerCertificateError::Unusable(_) => {
-            "check this machine's clock, and replace the router's certificate ([https] in its settings)"
-        }
-    }
-}
-
-impl Problem {
-    fn into_failure(self, what: &str) -> Failure {
-        let code = if self.code.is_empty() {
-            String::new()
-        } else {
-            format!(" ({})", self.code)
-        };
-        let mut failure = Failure::failed(format!("{what}: {} {}{code}", self.status, self.title));
-        if !self.detail.is_empty() {
-            failure = failure.detail(self.detail);
-        }
-        for field in self.errors {
-            failure = failure.detail(format!("{}: {}", field.pointer, field.detail));
-        }
-        match self.status {
-            404 if self.code == "unknown_node" => failure.next("rotunda status"),
-            404 if self.code == "unknown_token" => failure.next("rotunda token list"),
-            404 if self.code == "unknown_venue" => {
-                failure.next("use the id of a venue in the catalogue; GET /v1/venues lists them")
-            }
-            401 | 403 => failure.next(
-                "use a token with permission, for example the router's admin token: --token TOKEN, or ROTUNDA_TOKEN",
-            ),
-            404 => failure.next(
-                "upgrade the router: it does not know this request; compare `rotunda --version` with the router's",
-            ),
-            422 | 400 => failure.next("correct the errors above and run the same command again; nothing was changed"),
-            409 if self.code == "nodes_behind" => {
-                failure.next("run rotunda cluster version, upgrade the outdated nodes, then run the same command again")
-            }
-            409 => {
-                failure.next("correct the errors above and run the same command again; everything not listed is done")
-            }
-            429 | 502..=504 => failure.next("run the same command again in a moment; repeating it is safe"),
-            _ => failure.next("rotunda status"),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
+    use reqwest::StatusCode;
+
     use super::*;
 
     #[test]

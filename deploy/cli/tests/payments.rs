@@ -76,7 +76,9 @@ impl Provider {
                 self.intent = Some("succeeded");
                 return (200, self.intent());
             }
-            "GET /v1/refunds" => return (200, json!({ "object": "list", "data": [], "has_more": false })),
+            "GET /v1/refunds" | "GET /v1/balance_transactions" => {
+                return (200, json!({ "object": "list", "data": [], "has_more": false }));
+            }
             "POST /v1/refunds" => {
                 let amount: i64 = parameter("amount").parse().unwrap();
                 return (
@@ -237,11 +239,12 @@ fn a_payment_is_captured_and_refunded_once_the_operator_has_paid() {
             "reading the payment",
             "waiting for your payment",
             "capturing the payment",
-            "refunding the payment"
+            "refunding the payment",
+            "reading the statement"
         ]
     );
     let requests = &provider.lock().unwrap().requests;
-    assert_eq!(requests.last().unwrap(), "POST /v1/refunds", "{requests:?}");
+    assert_eq!(requests[requests.len() - 2], "POST /v1/refunds", "{requests:?}");
 }
 
 #[test]

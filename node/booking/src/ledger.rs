@@ -36,6 +36,8 @@ pub enum Account {
     /// Money between an order, whose payments are posted at its first venue, and its legs, whose sales are posted at
     /// their own venues. For each settled order, the postings of all venues to this account add up to zero.
     Clearing = 7,
+    /// Fees that payment providers have charged.
+    Fees = 8,
 }
 
 wire_tag!(Account {
@@ -46,7 +48,8 @@ wire_tag!(Account {
     Card,
     CashDifference,
     Provider,
-    Clearing
+    Clearing,
+    Fees
 });
 
 impl Account {
@@ -60,6 +63,7 @@ impl Account {
         Self::CashDifference,
         Self::Provider,
         Self::Clearing,
+        Self::Fees,
     ];
 
     /// The account's name in JSON responses, such as `cash_difference`.
@@ -74,6 +78,7 @@ impl Account {
             Self::CashDifference => "cash_difference",
             Self::Provider => "provider",
             Self::Clearing => "clearing",
+            Self::Fees => "fees",
         }
     }
 }
@@ -96,6 +101,8 @@ pub enum Reason {
     Payment = 5,
     /// A payment for an order was refunded, wholly or in part, or its refund failed and is owed again.
     Refund = 6,
+    /// A payment provider charged a fee for a payment, a refund or a dispute, or returned a fee.
+    Fee = 7,
 }
 
 wire_tag!(Reason {
@@ -105,7 +112,8 @@ wire_tag!(Reason {
     TourCancelled,
     DrawerClosed,
     Payment,
-    Refund
+    Refund,
+    Fee
 });
 
 impl Reason {
@@ -118,6 +126,7 @@ impl Reason {
         Self::DrawerClosed,
         Self::Payment,
         Self::Refund,
+        Self::Fee,
     ];
 
     /// The reason's name in JSON responses, such as `tour_cancelled`.
@@ -131,6 +140,7 @@ impl Reason {
             Self::DrawerClosed => "drawer_closed",
             Self::Payment => "payment",
             Self::Refund => "refund",
+            Self::Fee => "fee",
         }
     }
 }

@@ -48,6 +48,6 @@ pub use self::order::{
     RefundPurpose, RefundState,
 };
 pub use self::record::{
-    Attention, DueTask, ExchangeRecord, LATE_MINUTES, LegRecord, LegReplyView, LegView, OrderRecord, OrderView,
+    Attention, DueTask, ExchangeRecord, Fee, LATE_MINUTES, LegRecord, LegReplyView, LegView, OrderRecord, OrderView,
     PaymentRecord, RefundRecord,
 };

@@ -65,6 +65,7 @@ pub fn answer(rows: &impl ReadRows, query: &Query) -> Result<Answer, RowsError> 
         Query::Events { venue, after, limit } => events::events(rows, *venue, *after, *limit)?,
         Query::Order { order } => orders::order(rows, *order)?,
         Query::OrderNumber { venue, seq } => orders::order_by_number(rows, *venue, *seq)?,
+        Query::Contacts { venue, after } => Some(orders::contacts(rows, *venue, *after)?),
         Query::Contact { order } => orders::contact(rows, *order)?,
         Query::Tasks { until, limit, .. } => Some(orders::tasks(rows, *until, *limit)?),
     };

@@ -137,8 +137,8 @@ pub enum Query {
         /// The order.
         order: OrderId,
     },
-    /// The order with a number. For staff and workers only, because the answer contains the order's id, which authorizes
-    /// changing it.
+    /// The order with a number. For staff and workers only, because the answer contains the order's id, which
+    /// authorizes changing it.
     OrderNumber {
         /// The order's home, which is the venue of its first booking.
         venue: VenueNo,
@@ -149,6 +149,13 @@ pub enum Query {
     Contact {
         /// The order.
         order: OrderId,
+    },
+    /// A page of the contacts of the venue's orders.
+    Contacts {
+        /// The venue.
+        venue: VenueNo,
+        /// Only orders with a higher sequence number.
+        after: u64,
     },
     /// The orders and legs that a worker has to continue, at all venues of the shard that contains this one.
     Tasks {
@@ -189,6 +196,7 @@ impl Query {
             | Self::Audit { venue, .. }
             | Self::Bookings { venue, .. }
             | Self::Tasks { venue, .. }
+            | Self::Contacts { venue, .. }
             | Self::OrderNumber { venue, .. }
             | Self::Events { venue, .. } => *venue,
             Self::Order { order } | Self::Contact { order } => order.venue,
@@ -209,6 +217,9 @@ pub const MAX_EVENTS: u32 = 1_000;
 
 /// Maximum number of due tasks of a venue in one answer.
 pub const MAX_TASKS: u32 = 256;
+
+/// Maximum number of contacts in one answer.
+pub const MAX_CONTACTS: usize = 200;
 
 /// Maximum number of bookings in one answer.
 pub const MAX_BOOKINGS: u32 = 256;
@@ -332,6 +343,8 @@ pub enum Answer {
     Order(Box<OrderView>),
     /// The buyer's contact; `None` if the order has none, or if it was erased.
     Contact(Option<Contact>),
+    /// Contacts with the sequence numbers of their orders, ascending. Fewer than [`MAX_CONTACTS`] on the last page.
+    Contacts(Vec<(u64, Contact)>),
     /// What is due, by venue and time.
     Tasks(Vec<DueTask>),
     /// Events, in order of number.
@@ -447,6 +460,8 @@ pub struct DayOfPayments {
     pub refunded: i64,
     /// Amount of earlier refunds that could not be delivered to the buyers and came back to the provider.
     pub undelivered: i64,
+    /// Fees that the provider charged, less those that it returned.
+    pub fees: i64,
     /// Change of what other venues owe to this one. Negative if this one received money for visits at the others.
     pub owed_by_venues: i64,
 }

@@ -158,6 +158,7 @@ impl BookingService {
             | Query::Audit { .. }
             | Query::Bookings { .. }
             | Query::Tasks { .. }
+            | Query::Contacts { .. }
             | Query::Events { .. } => 256 << 10,
             Query::Availability { .. } | Query::GateBundle { .. } | Query::Footfall { .. } | Query::NoShows { .. } => {
                 1 << 20

@@ -24,6 +24,7 @@ pub mod payment;
 pub mod provider;
 mod secret;
 pub mod settings;
+pub mod statement;
 pub mod stripe;
 pub mod transport;
 pub mod worker;

@@ -1,5 +1,6 @@
 //! Payments, refunds and disputes in the domain's words. The same types serve every provider.
 
+use rotunda_booking::orders::Fee;
 use rotunda_booking::time::Timestamp;
 
 use crate::money::Money;
@@ -51,8 +52,8 @@ pub struct NewPayment {
     pub description: String,
     /// When the order expires. Providers may keep their page open for longer; the worker then voids the payment.
     pub expires_at: Timestamp,
-    /// Where the buyer's browser goes afterwards, whether paid or not. The provider stores it: it contains a one-time
-    /// code, not the order's id.
+    /// Where the buyer's browser goes afterwards, whether paid or not. The provider stores it, so it must not
+    /// contain the order's id.
     pub return_url: String,
     /// Where the buyer pays.
     pub front_end: FrontEnd,
@@ -106,6 +107,8 @@ pub struct Payment {
     pub refunds: Vec<Refund>,
     /// All disputes of a captured payment. Empty in the answers to a capture and a void.
     pub disputes: Vec<Dispute>,
+    /// The fees for the payment and its disputes that the provider knows so far. Its statement has all fees.
+    pub fees: Vec<Fee>,
 }
 
 /// The state of a payment.
@@ -138,6 +141,9 @@ pub struct NewRefund {
     /// lines are. An empty list stands for the whole payment, for example if it arrived too late. A line that is
     /// refunded twice, because its places were exchanged for cheaper ones two times, needs another name each time.
     pub lines: Vec<String>,
+    /// The [marks](Refund::mark) of all refunds that the order has for this payment. If the provider has a refund with
+    /// another mark, this one is refused: the order was restored from a backup, and may refund the same lines again.
+    pub known_marks: Vec<String>,
 }
 
 /// A refund as the provider reports it.
@@ -147,8 +153,6 @@ pub struct Refund {
     pub provider_id: String,
     /// [`Instruction::mark`](crate::Instruction::mark) of the refund; `None` if it was made at the provider by hand.
     pub mark: Option<String>,
-    /// Round of the instruction that made it.
-    pub round: u32,
     /// How much.
     pub amount: Money,
     /// The state of the refund.

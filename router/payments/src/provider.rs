@@ -6,6 +6,7 @@ use rotunda_booking::time::Timestamp;
 
 use crate::error::{ProviderError, WebhookError};
 use crate::payment::{Attempt, CreatedPayment, NewPayment, NewRefund, Payment, PaymentId, PaymentRef, Refund};
+use crate::statement::{StatementPage, StatementQuery};
 
 /// What a call to a provider returns.
 pub type Answer<'a, T> = BoxFuture<'a, Result<T, ProviderError>>;
@@ -32,6 +33,9 @@ pub trait Provider: Send + Sync {
 
     /// Returns money of a captured payment to where it came from.
     fn refund<'a>(&'a self, refund: &'a NewRefund, attempt: Attempt) -> Answer<'a, Refund>;
+
+    /// Reads a page of the account's statement.
+    fn statement<'a>(&'a self, query: &'a StatementQuery) -> Answer<'a, StatementPage>;
 
     /// Verifies a webhook request and returns the payment to read again; `None` if the event is about none. This
     /// cluster may not know that payment's order: several clusters can use one account. `body` must be the raw body,

@@ -51,6 +51,8 @@ pub struct ProviderSetting {
     /// of each other: divide the account's limit by their number.
     #[serde(default = "default_rate")]
     pub requests_per_second: u32,
+    /// The same for all endpoints together [default: four times `requests_per_second`, as in Stripe's live mode].
+    pub account_requests_per_second: Option<u32>,
     /// Methods of payment that buyers may choose, such as `card` and `ideal` [default: those that the provider's
     /// dashboard has switched on]. Methods whose money arrives days later, such as `multibanco`, are useless: the
     /// places are free again after an hour, and the money is returned.
@@ -151,9 +153,13 @@ impl ProviderSetting {
     fn options(&self, cluster: &str) -> Result<StripeOptions, SettingError> {
         let ProviderKind::Stripe = self.kind;
         self.check_name()?;
-        if !(1..=MAX_RATE).contains(&self.requests_per_second) {
-            let problem = format!("requests_per_second must be 1 to {MAX_RATE}");
-            return Err(self.error(Some("requests_per_second"), problem));
+        for (setting, rate) in [
+            ("requests_per_second", Some(self.requests_per_second)),
+            ("account_requests_per_second", self.account_requests_per_second),
+        ] {
+            if rate.is_some_and(|rate| !(1..=MAX_RATE).contains(&rate)) {
+                return Err(self.error(Some(setting), format!("{setting} must be 1 to {MAX_RATE}")));
+            }
         }
         let is_method = |method: &String| {
             !method.is_empty()
@@ -200,6 +206,7 @@ impl ProviderSetting {
             webhook_secrets,
             api_url,
             requests_per_second: self.requests_per_second,
+            account_requests_per_second: self.account_requests_per_second.unwrap_or(4 * self.requests_per_second),
             methods: self.methods.clone(),
         })
     }
@@ -280,6 +287,7 @@ impl fmt::Debug for ProviderSetting {
             .field("webhook_secret_env", &variable(&self.webhook_secret_env))
             .field("api_url", &self.api_url)
             .field("requests_per_second", &self.requests_per_second)
+            .field("account_requests_per_second", &self.account_requests_per_second)
             .field("methods", &self.methods)
             .finish()
     }

@@ -18,6 +18,7 @@ mod objects;
 mod pace;
 mod refunds;
 mod state;
+mod statement;
 #[cfg(test)]
 mod tests;
 pub mod webhook;
@@ -40,6 +41,7 @@ use crate::payment::{
 };
 use crate::provider::{Answer, Provider};
 use crate::secret::Secret;
+use crate::statement::{StatementPage, StatementQuery};
 use crate::transport::Transport;
 
 /// Where Stripe's API is.
@@ -68,6 +70,8 @@ pub struct StripeOptions {
     pub api_url: String,
     /// Maximum number of requests a second to each endpoint.
     pub requests_per_second: u32,
+    /// Maximum number of requests a second to all endpoints together.
+    pub account_requests_per_second: u32,
     /// Methods of payment; empty for those of the account's dashboard.
     pub methods: Vec<String>,
 }
@@ -229,7 +233,7 @@ impl Stripe {
         {
             read.refunds = self.refunds(transaction).await?;
             if state::is_disputed(&session) {
-                read.disputes = self.disputes(transaction).await?;
+                read.disputes = self.disputes(transaction, &mut read.fees).await?;
             }
         }
         Ok(read)
@@ -247,6 +251,8 @@ impl Stripe {
         let path = api::path("/v1/payment_intents/", &transaction.unwrap_or_default(), "/capture")?;
         let mut form = Form::new();
         form.put("amount_to_capture", amount::to_stripe(payment.amount)?);
+        // The response then names the fee, without another request.
+        form.put("expand[0]", "latest_charge.balance_transaction");
         let key = self.key(&payment.id, Step::Capture, attempt);
         let intent: PaymentIntent = self.api.post(Endpoint::Capture, &path, form, &key).await?;
         state::of_intent(&intent, payment.amount)
@@ -303,10 +309,11 @@ fn put_metadata(form: &mut Form, prefix: &str, payment: &PaymentId) {
     form.put(&format!("{prefix}[{}]", objects::PAYMENT), payment.number);
 }
 
-/// Requests the PaymentIntent and its charge in place of their ids, so that one request reads a whole payment.
+/// Requests the PaymentIntent, its charge and the charge's fee in place of their ids, so that one request reads a whole
+/// payment.
 fn expanded() -> Form {
     let mut form = Form::new();
-    form.put("expand[0]", "payment_intent.latest_charge");
+    form.put("expand[0]", "payment_intent.latest_charge.balance_transaction");
     form
 }
 
@@ -329,6 +336,10 @@ impl Provider for Stripe {
 
     fn refund<'a>(&'a self, refund: &'a NewRefund, attempt: Attempt) -> Answer<'a, Refund> {
         Box::pin(self.create_refund(refund, attempt))
+    }
+
+    fn statement<'a>(&'a self, query: &'a StatementQuery) -> Answer<'a, StatementPage> {
+        Box::pin(self.read_statement(query))
     }
 
     fn webhook<'a>(

@@ -15,6 +15,8 @@
 
 mod legs;
 mod payments;
+mod reconcile;
+mod restored;
 mod tasks;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +31,7 @@ use rotunda_booking::time::Timestamp;
 
 pub use self::legs::command_key;
 pub use self::payments::{order_number, read_order_number};
+pub use self::reconcile::{Difference, ReconcileError, ReconciledLine, ReconciledPage};
 pub use self::tasks::{DueWork, LeftOver, WebhookProblem};
 use crate::provider::Provider;
 

@@ -64,8 +64,8 @@ pub(crate) struct AuditActor<'a> {
 /// List what the staff of a venue did.
 ///
 /// Contains the commands that were sent with a token of the role counter, manager or operator, also refused ones, and
-/// visitors whom a gate let in although the building was full. Uploads of offline scans are not listed. A retry with the
-/// same idempotency key is not listed again.
+/// visitors whom a gate let in although the building was full. Uploads of offline scans are not listed. A retry with
+/// the same idempotency key is not listed again.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/audit", tag = "operator",
     params(

@@ -38,7 +38,8 @@ pub(crate) struct Line<'a> {
     /// When it was recorded, by the cluster's clock, in UTC.
     #[schema(format = DateTime)]
     at: String,
-    /// `sale`, `reversal`, `exchange`, `tour_cancelled` or `drawer_closed`; for orders also `payment` and `refund`.
+    /// `sale`, `reversal`, `exchange`, `tour_cancelled` or `drawer_closed`; for orders also `payment`, `refund` and
+    /// `fee`.
     #[schema(example = "sale")]
     reason: &'static str,
     /// Sequence number of the booking within the venue; 0 if the line belongs to no booking.
@@ -76,8 +77,9 @@ pub(crate) struct Item<'a> {
 pub(crate) struct Entry {
     /// Position in `items`, from 0; also 0 if the line has no items.
     item: u16,
-    /// `takings` (money owed by buyers, or to them), `sales`, `tax`, `cash`, `card` or `cash_difference`; for orders also
-    /// `provider` (money at payment providers) and `clearing` (money owed between the museums of an order).
+    /// `takings` (money owed by buyers, or to them), `sales`, `tax`, `cash`, `card` or `cash_difference`; for orders
+    /// also `provider` (money at payment providers), `fees` (their fees) and `clearing` (money owed between the museums
+    /// of an order).
     #[schema(example = "takings")]
     account: &'static str,
     /// Positive for a debit, negative for a credit.

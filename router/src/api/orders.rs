@@ -10,11 +10,13 @@ pub(super) mod contact;
 pub(super) mod payments;
 pub(super) mod place;
 pub(super) mod rebook;
+pub(super) mod reconcile;
 mod request;
 mod view;
 
 use axum::body::Bytes;
 use axum::response::Response;
+use futures::future::try_join_all;
 use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::{Command, Operation};
@@ -138,6 +140,18 @@ async fn find(call: &Call, text: &str, venue: Option<&str>) -> Result<OrderView,
     read(call, id).await
 }
 
+/// Like [`find`], for a command that needs only the id. A buyer's order is not read first: its shard refuses the
+/// command if the id is unknown.
+async fn find_id(call: &Call, text: &str) -> Result<OrderId, Problem> {
+    match text.parse() {
+        Ok(id) if !call.caller.role().is_staff() => {
+            must_be_upgraded(call)?;
+            home_of(call, id).map(|_| id)
+        }
+        _ => Ok(find(call, text, None).await?.id),
+    }
+}
+
 /// `None` if the text is not a reference.
 async fn find_reference(call: &Call, text: &str, venue: Option<&str>) -> Result<Option<OrderView>, Problem> {
     let found = booking_reference::find(call, text, venue).await;
@@ -200,17 +214,24 @@ fn cluster_problem(error: ClusterError) -> Problem {
 
 /// The bookings of an order at all museums that hold places, with the ids of the venues.
 async fn read_bookings(call: &Call, order: &OrderView) -> Result<Vec<(String, BookingView)>, Problem> {
-    let mut bookings = Vec::new();
-    for booking in order.order.legs.iter().filter_map(|leg| leg.booking) {
+    let read = |booking| async move {
         let venue = home_of(call, OrderId::from(booking))?;
         // Without the check of the token's venues: a caller who may change the order may see all its bookings.
         let query = Query::Booking { booking };
         let answered = call.state.backend.query(&query, None, call.deadline).await;
-        if let Answer::Booking(view) = answered.map_err(|error| call.query_problem(error))?.answer {
-            bookings.push((venue.slug, view));
-        }
-    }
-    Ok(bookings)
+        Ok::<_, Problem>(match answered.map_err(|error| call.query_problem(error))?.answer {
+            Answer::Booking(view) => Some((venue.slug, view)),
+            _ => None,
+        })
+    };
+    let reads: Vec<_> = order
+        .order
+        .legs
+        .iter()
+        .filter_map(|leg| leg.booking)
+        .map(read)
+        .collect();
+    Ok(try_join_all(reads).await?.into_iter().flatten().collect())
 }
 
 /// The response with an order. If the order has its tickets, reads its bookings at all museums, to show the tickets.

@@ -106,12 +106,12 @@ report! {
 }
 
 report! {
-    /// Report what payment providers received and returned, by day.
+    /// Report what payment providers received, returned and charged, by day.
     ///
     /// An order over several museums is paid at its first one. `owed_by_venues` says how much of that money belongs to
-    /// the other museums: over all museums it adds up to zero once all orders are settled. Days begin at local midnight;
-    /// at most 366 days. The amounts equal those of the ledger's accounts `provider` and `clearing`. CSV has amounts in
-    /// the same form as the report by ticket type.
+    /// the other museums: over all museums it adds up to zero once all orders are settled. Days begin at local
+    /// midnight; at most 366 days. The amounts equal those of the ledger's accounts `provider`, `fees` and `clearing`.
+    /// CSV has amounts in the same form as the report by ticket type.
     payments "/v1/venues/{venue}/reports/payments" PaymentsReport, payments_report
 }
 

@@ -18,7 +18,8 @@ use super::error::{Code, Problem, ProblemBody};
 #[serde(deny_unknown_fields)]
 #[schema(as = VersionRequest)]
 pub(crate) struct VersionBody {
-    /// The new version. Default: the newest that at least one node supports; if another node does not, the request fails.
+    /// The new version. Default: the newest that at least one node supports; if another node does not, the request
+    /// fails.
     #[serde(default)]
     #[schema(example = 4)]
     version: Option<u32>,

@@ -75,7 +75,7 @@ fn a_reload_takes_new_keys_and_keeps_the_old_ones_if_the_file_is_invalid() {
     let old = contacts.seal("anna@example.org", "").unwrap();
     add_key(&file, "2027-02-01").unwrap();
     contacts.reload();
-    let rewrapped = contacts.rewrap(&old).unwrap();
+    let rewrapped = contacts.keys().unwrap().rewrap(&old).unwrap();
     assert_eq!(rewrapped.key_number, 2);
 
     let text = fs::read_to_string(&file).unwrap();

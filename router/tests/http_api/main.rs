@@ -101,6 +101,7 @@ scripts! {
     orders_are_cancelled_and_refunded
     orders_are_exchanged
     staff_look_after_orders
+    statement_is_compared_with_orders
     payment_webhooks_are_signed
     provider_fails
     orders_need_an_upgraded_cluster

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::VenueNo;
+use rotunda_booking::orders::{OrderCommand, OrderId};
 use rotunda_booking::query::{Answer as Found, Query};
 use rotunda_payments::payment::PaymentState;
 use rotunda_router::backend::Backend;
@@ -232,6 +234,86 @@ async fn contact_is_stored_encrypted() {
         let erased = router.request("DELETE", &path, &[], String::new()).await;
         assert_eq!(erased.status, 200, "{:?}", erased.body);
         assert_eq!(contact().await, None);
+    }
+}
+
+#[tokio::test]
+async fn contacts_move_to_the_newest_key_and_erased_ones_stay_erased() {
+    let folder = tempfile::tempdir().unwrap();
+    let keys = folder.path().join("contact-keys");
+    rotunda_contacts::key_file::add_key(&keys, "2026-11-22").unwrap();
+    let router = TestRouter::with_orders(Config {
+        contact_keys_file: Some(keys.clone()),
+        ..config()
+    })
+    .await;
+    let body = PASS.replace("\"slots\"", r#""contact":{"email":"ana@example.org"},"slots""#);
+    let mut orders: Vec<OrderId> = Vec::new();
+    // More than a page.
+    for number in 0..202 {
+        let order = text(&router.post("/v1/orders", &key(number), &body).await, "id");
+        router
+            .post(&format!("/v1/orders/{order}/release"), &key(number), "{}")
+            .await;
+        orders.push(order.parse().unwrap());
+    }
+    let deadline = Instant::now() + Duration::from_secs(60);
+    let contact = async |order| match router
+        .cluster
+        .query(&Query::Contact { order }, None, deadline)
+        .await
+        .unwrap()
+        .answer
+    {
+        Found::Contact(contact) => contact,
+        other => panic!("{other:?}"),
+    };
+    rotunda_contacts::key_file::add_key(&keys, "2026-12-22").unwrap();
+    router.state.contacts.reload();
+
+    // A contact is erased after a router has read it, and before the router's command arrives.
+    let erased = orders.remove(0);
+    let rekeyed = router
+        .state
+        .contacts
+        .keys()
+        .unwrap()
+        .rewrap(&contact(erased).await.unwrap())
+        .unwrap();
+    router
+        .request("DELETE", &format!("/v1/orders/{erased}/contact"), &[], String::new())
+        .await;
+    let late = Command {
+        key: None,
+        fingerprint: 0,
+        venue: erased.venue,
+        actor: None,
+        operation: Operation::Order(Box::new(OrderCommand::RekeyContact {
+            order: erased.seq,
+            contact: rekeyed,
+        })),
+    };
+    router.cluster.submit(&late, deadline).await.unwrap();
+    assert_eq!(contact(erased).await, None);
+
+    let rekey = async |query: &str| {
+        let path = format!("/v1/admin/venues/lisbon-tides/contacts/rekey{query}");
+        router
+            .request("POST", &path, &[("authorization", "Bearer open-sesame")], String::new())
+            .await
+    };
+    let first = rekey("").await;
+    let last = rekey(&format!("?cursor={}", text(&first, "next_cursor"))).await;
+    assert_eq!(
+        last.json(),
+        serde_json::json!({ "key": 2, "moved": 1, "current": 0, "unreadable": 0 })
+    );
+    assert_eq!(rekey("").await.json()["current"], 200);
+    assert_eq!(rekey("?cursor=v161").await.code(), "invalid_parameter");
+    for order in orders {
+        let stored = contact(order).await.unwrap();
+        assert_eq!(stored.key_number, 2);
+        assert_eq!(router.state.contacts.open(&stored).unwrap().address, "ana@example.org");
     }
 }
 

@@ -9,6 +9,11 @@ use rotunda_router::api;
 const EXCEPTIONS: &[(&str, bool, &str)] = &[
     ("GET /problems", false, "nothing about it can be wrong"),
     (
+        "POST /v1/admin/venues/{venue}/contacts/rekey",
+        true,
+        "it needs a key file; orders.rs tests it",
+    ),
+    (
         "GET /v1/venues/{venue}/availability/stream",
         true,
         "its response does not end; availability_stream.rs tests it",

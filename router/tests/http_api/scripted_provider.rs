@@ -7,12 +7,14 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, ready};
 use http::HeaderMap;
 use parking_lot::Mutex;
+use rotunda_booking::orders::Fee;
 use rotunda_booking::time::Timestamp;
 use rotunda_payments::payment::{
     Attempt, CreatedPayment, Dispute, DisputeState, FrontEnd, NewPayment, NewRefund, Payment, PaymentId, PaymentRef,
     PaymentState, Refund, RefundState,
 };
 use rotunda_payments::provider::Answer;
+use rotunda_payments::statement::{Movement, StatementLine, StatementPage, StatementQuery};
 use rotunda_payments::{Instruction, Money, Provider, ProviderError, Secret, Step, WebhookError};
 
 /// The name of the provider in the settings of the test router.
@@ -115,6 +117,7 @@ impl Known {
             transaction_id: None,
             refunds: self.refunds.clone(),
             disputes: self.disputes.clone(),
+            fees: Vec::new(),
         }
     }
 }
@@ -172,7 +175,7 @@ impl Provider for ScriptedProvider {
         ready(voided).boxed()
     }
 
-    fn refund<'a>(&'a self, refund: &'a NewRefund, attempt: Attempt) -> Answer<'a, Refund> {
+    fn refund<'a>(&'a self, refund: &'a NewRefund, _attempt: Attempt) -> Answer<'a, Refund> {
         let refunded = self.answer(|book| {
             let state = book.refunds.unwrap_or(RefundState::Succeeded);
             let known = book.find(&refund.payment.provider_id)?;
@@ -188,7 +191,6 @@ impl Provider for ScriptedProvider {
             let made = Refund {
                 provider_id: format!("{}_refund_{}", refund.payment.provider_id, known.refunds.len() + 1),
                 mark,
-                round: attempt.round,
                 amount: refund.amount,
                 state,
                 reason: None,
@@ -197,6 +199,34 @@ impl Provider for ScriptedProvider {
             Ok(made)
         });
         ready(refunded).boxed()
+    }
+
+    /// One page with all captured payments and their disputes, whatever the period. Only the statement names fees.
+    fn statement<'a>(&'a self, _query: &'a StatementQuery) -> Answer<'a, StatementPage> {
+        let page = self.answer(|book| {
+            let mut lines = Vec::new();
+            for (number, known) in (1..)
+                .zip(&book.payments)
+                .filter(|(_, known)| known.state == PaymentState::Captured)
+            {
+                let line = |provider_id: String, kind, amount| StatementLine {
+                    payment: known.id.clone(),
+                    transaction_id: None,
+                    fee: Some(Fee {
+                        line: format!("fee_of_{provider_id}"),
+                        amount,
+                    }),
+                    provider_id,
+                    kind,
+                    amount: known.amount,
+                };
+                lines.push(line(format!("pay_{number}"), Movement::Payment, 82));
+                let disputes = known.disputes.iter();
+                lines.extend(disputes.map(|dispute| line(dispute.provider_id.clone(), Movement::Chargeback, 2_000)));
+            }
+            Ok(StatementPage { lines, next: None })
+        });
+        ready(page).boxed()
     }
 
     fn webhook<'a>(

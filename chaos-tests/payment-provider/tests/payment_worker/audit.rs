@@ -151,6 +151,11 @@ impl World {
         })
     }
 
+    /// An order's balance of the account `clearing`, over all museums.
+    pub(crate) fn clearing(&self, order: OrderId) -> i64 {
+        self.postings(&[order])[&order].clearing
+    }
+
     fn postings(&self, orders: &[OrderId]) -> BTreeMap<OrderId, Postings> {
         let mut orders_of: BTreeMap<(VenueNo, u64), OrderId> = BTreeMap::new();
         for order in orders {
@@ -176,7 +181,8 @@ impl World {
                 let sums = postings.entry(*order).or_default();
                 for posting in line.postings {
                     match posting.account {
-                        Account::Provider => sums.provider += posting.amount,
+                        // Fees are compared in `reconciliation`.
+                        Account::Provider | Account::Fees => sums.provider += posting.amount,
                         Account::Clearing => sums.clearing += posting.amount,
                         _ => {}
                     }

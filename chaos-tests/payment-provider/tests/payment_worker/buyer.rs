@@ -37,7 +37,9 @@ impl World {
     fn order_command(&self, venue: VenueNo, command: OrderCommand) -> Outcome {
         let state = &mut *self.state.lock();
         state.note(|| format!("{command:?}"));
-        state.shard.apply(state.now, venue, Operation::Order(Box::new(command)))
+        state
+            .shards
+            .apply(state.now, venue, Operation::Order(Box::new(command)))
     }
 
     fn secret(&self) -> u64 {
@@ -136,7 +138,7 @@ impl World {
         loop {
             let mut hold = places(state.random.u64(..), 1, None).hold;
             hold.channel = Channel::Counter;
-            let Outcome::Booking(booking) = state.shard.apply(state.now, venue, Operation::Hold(hold)) else {
+            let Outcome::Booking(booking) = state.shards.apply(state.now, venue, Operation::Hold(hold)) else {
                 state.note(|| format!("museum {} is sold out", venue.0));
                 return is_sold;
             };
@@ -145,7 +147,7 @@ impl World {
                 nonce: 1,
                 payment: Some(rotunda_booking::command::Payment::Card),
             };
-            state.shard.apply(state.now, venue, confirm);
+            state.shards.apply(state.now, venue, confirm);
             is_sold = true;
         }
     }
@@ -159,7 +161,7 @@ impl World {
         let state = &mut *self.state.lock();
         state.note(|| format!("museum {} closes", venue.0));
         state
-            .shard
+            .shards
             .apply(state.now, venue, Operation::CancelVisits { visits, bookings });
     }
 

@@ -1,4 +1,7 @@
-//! The cluster: one shard that applies the booking rules to rows in memory, at the time of the tests' clock.
+//! The cluster: a shard for each museum, which applies the booking rules to rows in memory, at the time of the tests'
+//! clock.
+
+use std::collections::BTreeMap;
 
 use futures::future::BoxFuture;
 use rotunda_booking::command::{Command, Entry, Operation, Rules};
@@ -15,26 +18,25 @@ use rotunda_payments::worker::{Cluster, ClusterError};
 use crate::museums::{MUSEUMS, founding};
 use crate::world::{Shared, pause};
 
-/// One shard with all museums.
-pub(crate) struct Shard {
-    inventory: Inventory,
-    rows: MapRows,
+/// The shards of all museums.
+pub(crate) struct Shards {
+    shards: BTreeMap<VenueNo, (Inventory, MapRows)>,
     index: u64,
 }
 
-impl Shard {
+impl Shards {
     pub(crate) fn new(now: Timestamp) -> Self {
-        let mut shard = Self {
-            inventory: Inventory::new(Limits::default()),
-            rows: MapRows::new(),
+        let empty = |venue| (venue, (Inventory::new(Limits::default()), MapRows::new()));
+        let mut shards = Self {
+            shards: MUSEUMS.map(empty).into(),
             index: 0,
         };
         for venue in MUSEUMS {
             for operation in founding(venue) {
-                shard.apply(now, venue, operation);
+                shards.apply(now, venue, operation);
             }
         }
-        shard
+        shards
     }
 
     pub(crate) fn apply(&mut self, now: Timestamp, venue: VenueNo, operation: Operation) -> Outcome {
@@ -51,8 +53,9 @@ impl Shard {
             stamp: now,
             commands: vec![command],
         };
-        let mut replies = self.inventory.apply(&mut self.rows, self.index, &entry).unwrap();
-        self.rows.commit();
+        let (inventory, rows) = self.shards.get_mut(&venue).expect("a museum");
+        let mut replies = inventory.apply(rows, self.index, &entry).unwrap();
+        rows.commit();
         replies.remove(0).outcome
     }
 
@@ -63,8 +66,28 @@ impl Shard {
         }
     }
 
+    /// Answers a query. A query for tasks gets those of all shards.
     pub(crate) fn query(&self, query: &Query) -> Answer {
-        queries::answer(&self.rows, query).unwrap()
+        let answer = |venue| queries::answer(&self.shards[&venue].1, query).unwrap();
+        if !matches!(query, Query::Tasks { .. }) {
+            return answer(query.venue());
+        }
+        let tasks = MUSEUMS.into_iter().flat_map(|venue| match answer(venue) {
+            Answer::Tasks(tasks) => tasks,
+            other => panic!("{other:?}"),
+        });
+        Answer::Tasks(tasks.collect())
+    }
+
+    /// A backup of a museum's shard.
+    pub(crate) fn backup(&self, venue: VenueNo) -> MapRows {
+        self.shards[&venue].1.clone()
+    }
+
+    pub(crate) fn restore(&mut self, venue: VenueNo, backup: MapRows) {
+        let mut inventory = Inventory::new(Limits::default());
+        inventory.load(&backup).unwrap();
+        self.shards.insert(venue, (inventory, backup));
     }
 }
 
@@ -83,7 +106,9 @@ impl Cluster for Access {
                     return Err(ClusterError("no leader".to_owned()));
                 }
                 let text = format!("{command:?}");
-                let outcome = state.shard.apply(state.now, venue, Operation::Order(Box::new(command)));
+                let outcome = state
+                    .shards
+                    .apply(state.now, venue, Operation::Order(Box::new(command)));
                 state.note(|| format!("museum {}: {text} -> {}", venue.0, crate::world::brief(&outcome)));
                 if loses(state) {
                     state.note(|| "that answer is lost".to_owned());
@@ -99,7 +124,7 @@ impl Cluster for Access {
     fn query(&self, query: Query) -> BoxFuture<'_, Result<Answer, ClusterError>> {
         Box::pin(async move {
             pause().await;
-            Ok(self.0.lock().shard.query(&query))
+            Ok(self.0.lock().shards.query(&query))
         })
     }
 

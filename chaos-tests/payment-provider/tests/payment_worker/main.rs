@@ -13,6 +13,8 @@ mod museums;
 mod payments;
 mod provider;
 mod random;
+mod reconciliation;
 mod refunds;
+mod restores;
 mod webhooks;
 mod world;

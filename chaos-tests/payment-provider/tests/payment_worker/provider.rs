@@ -41,6 +41,7 @@ pub(crate) fn client(shared: &Shared, cluster: &str) -> Stripe {
         api_url: "http://provider.test".to_owned(),
         // So high that the client never delays a request.
         requests_per_second: u32::MAX,
+        account_requests_per_second: u32::MAX,
         methods: Vec::new(),
     };
     Stripe::new(options, std::sync::Arc::new(Wire(shared.clone())))
@@ -127,7 +128,7 @@ impl State {
         let payments = book["payments"].as_array().unwrap();
         let found = payments.iter().find(|known| known["id"] == payment).unwrap();
         let (venue, seq) = read_order_number(found["metadata"]["rotunda_order"].as_str().unwrap()).unwrap();
-        let Answer::Order(order) = self.shard.query(&Query::OrderNumber { venue, seq }) else {
+        let Answer::Order(order) = self.shards.query(&Query::OrderNumber { venue, seq }) else {
             panic!("order {seq} of museum {} is unknown", venue.0);
         };
         let is_safe = |leg: &OrderLeg| matches!(leg.progress, LegProgress::Pinned | LegProgress::Finished);
@@ -192,6 +193,13 @@ impl World {
     pub(crate) fn bank(&self, payment: &str, act: &str) -> bool {
         let act = json!({ "payment_intent": payment, "act": act });
         self.state.lock().demo("POST", "/demo/disputes", &act).0 == 200
+    }
+
+    /// Staff refund a part of a payment at the provider, without Rotunda.
+    pub(crate) fn refund_in_dashboard(&self, payment: &str, amount: i64) {
+        let request = http::Request::post("/v1/refunds").header(AUTHORIZATION, format!("Bearer {KEY}"));
+        let request = request.body(format!("payment_intent={payment}&amount={amount}").into());
+        assert_eq!(self.state.lock().exchange(&request.unwrap()).unwrap().status(), 200);
     }
 
     /// All payments in the provider's book.

@@ -15,7 +15,7 @@ use rotunda_booking::time::Timestamp;
 use rotunda_payment_provider::{Provider, Run};
 use rotunda_payments::Worker;
 
-use crate::cluster::{Access, Shard};
+use crate::cluster::{Access, Shards};
 use crate::museums::{START, TIDES};
 use crate::provider;
 
@@ -24,7 +24,7 @@ pub(crate) type Shared = Arc<Mutex<State>>;
 /// Everything but the routers.
 pub(crate) struct State {
     pub(crate) now: Timestamp,
-    pub(crate) shard: Shard,
+    pub(crate) shards: Shards,
     pub(crate) provider: Provider,
     /// Requests that the provider still executes, with the time of their effect. Their clients have given up.
     pub(crate) running: Vec<(u64, Run)>,
@@ -62,7 +62,7 @@ impl World {
     pub(crate) fn with(seed: u64, authorisation_lifetime: Option<u64>) -> Self {
         let state = State {
             now: START,
-            shard: Shard::new(START),
+            shards: Shards::new(START),
             provider: provider::new(seed, authorisation_lifetime),
             running: Vec::new(),
             provider_is_down: false,
@@ -93,7 +93,7 @@ impl World {
     }
 
     pub(crate) fn query(&self, query: &Query) -> Answer {
-        self.state.lock().shard.query(query)
+        self.state.lock().shards.query(query)
     }
 
     pub(crate) fn now(&self) -> Timestamp {
@@ -106,7 +106,7 @@ impl World {
         state.now.0 += millis;
         state.note(|| format!("{} s pass", millis / 1_000));
         let now = state.now;
-        state.shard.expire(now);
+        state.shards.expire(now);
         state.finish_requests();
     }
 

@@ -73,6 +73,23 @@ pub(super) fn board() -> Board {
             ],
         )
         .row(
+            "Payments",
+            [
+                Panel::stacked(
+                    "Calls to payment providers",
+                    "ops",
+                    "`capture`, `ok` is the rate of card payments. `unavailable`: no answer, or a rate limit; such calls are repeated. `wrong_setting`: the provider refuses the router's key.",
+                )
+                .show(sum(&["provider", "call", "outcome"], &metric(&router::PAYMENT_CALLS).rate()), "{{provider}}: {{call}}, {{outcome}}"),
+                Panel::lines("Latency of payment providers, p99", "s", "Includes the wait for the rate limits in the router's settings.")
+                    .show(metric(&router::PAYMENT_CALL_SECONDS).quantile(0.99, &["provider", "call"]), "{{provider}}: {{call}}"),
+                Panel::lines("Orders with a step that is due", "short", "Orders that no request has finished. Routers continue them in the background.")
+                    .show(max(&["instance"], &metric(&router::ORDER_TASKS_DUE).value()), "{{instance}}"),
+                Panel::lines("Oldest order that is stuck", "s", "Time without progress after several attempts. `rotunda payments list` names the orders.")
+                    .show(max(&["instance"], &metric(&router::ORDER_STUCK).value()), "{{instance}}"),
+            ],
+        )
+        .row(
             "Calls to nodes",
             [
                 Panel::stacked(

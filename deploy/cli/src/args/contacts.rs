@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
+use super::{Output, RouterArguments};
+
 const STEPS: &str = "\
 Routers encrypt buyers' e-mail addresses with the newest key in the file, and decrypt with all of them. Name the file in the routers'
 setting contact_keys_file.
@@ -30,6 +32,20 @@ pub(crate) enum ContactsCommand {
     /// Add a random key to the file with which routers encrypt buyers' e-mail addresses. Creates the file if it is
     /// missing.
     NewKey(NewKeyArguments),
+    /// Move all stored addresses to the newest key, so that the older keys can be deleted.
+    Rekey(RekeyArguments),
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = "\
+First copy the newest key to all routers, and reload them. Addresses that were erased are not moved, so deleting the older keys
+afterwards erases them in logs and backups too. The command can be repeated.")]
+pub(crate) struct RekeyArguments {
+    #[command(flatten)]
+    pub(crate) router: RouterArguments,
+    /// Output format.
+    #[arg(long, value_enum, default_value_t = Output::Table)]
+    pub(crate) output: Output,
 }
 
 #[derive(Args, Debug)]

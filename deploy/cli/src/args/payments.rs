@@ -36,6 +36,30 @@ pub(crate) enum PaymentsCommand {
     List(PaymentsListArguments),
     /// Note that you have paid out a failed refund in another way.
     Settle(PaymentsSettleArguments),
+    /// Compare the provider's statement with the orders, the ledgers and the tickets, and post its fees.
+    Reconcile(PaymentsReconcileArguments),
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = "\
+Run this once a day, and after a restore for all days since the backup. It can be repeated.
+
+Exit codes: 0 everything agrees, 1 something differs or the command failed, 2 wrong usage, 3 unreachable.")]
+pub(crate) struct PaymentsReconcileArguments {
+    /// First day, in UTC, such as 2027-01-15 [default: the day before --to].
+    #[arg(long, value_name = "DAY")]
+    pub(crate) from: Option<jiff::civil::Date>,
+    /// Last day, in UTC [default: today].
+    #[arg(long, value_name = "DAY")]
+    pub(crate) to: Option<jiff::civil::Date>,
+    /// Name of the payment provider in the router's settings [default: the only one].
+    #[arg(long, value_name = "NAME")]
+    pub(crate) provider: Option<String>,
+    #[command(flatten)]
+    pub(crate) router: RouterArguments,
+    /// Output format.
+    #[arg(long, value_enum, default_value_t = Output::Table)]
+    pub(crate) output: Output,
 }
 
 #[derive(Args, Debug)]

@@ -17,10 +17,18 @@ pub(super) async fn list(arguments: PaymentsListArguments) -> Result<(), Failure
         .get("orders")
         .and_then(Value::as_array)
         .map_or(&[][..], Vec::as_slice);
+    let is_complete = listed["is_complete"] != false;
     match arguments.output {
         Output::Json => say!("{listed:#}"),
+        Output::Table if orders.is_empty() && !is_complete => {}
         Output::Table if orders.is_empty() => say!("No order needs a person."),
         Output::Table => say!("{}", table(orders)),
+    }
+    if !is_complete {
+        return Err(
+            Failure::failed("the list is incomplete, because too many orders are open at this moment")
+                .next("run the command again when the rush is over"),
+        );
     }
     if orders.is_empty() {
         return Ok(());
@@ -45,12 +53,12 @@ fn table(orders: &[Value]) -> comfy_table::Table {
     table
 }
 
-/// Formats an amount with the decimal places of its currency; `-` if there is none, or if the currency is unknown.
+/// Formats an amount with the decimal places of its currency; `-` if there is none.
 fn amount(money: Option<&Value>) -> String {
     let amount = money.and_then(|money| money.get("amount")?.as_i64());
-    let currency = money.and_then(|money| money.get("currency")?.as_str()?.parse().ok());
+    let currency = money.and_then(|money| money.get("currency")?.as_str());
     match (amount, currency) {
-        (Some(amount), Some(currency)) => rotunda_payments::Money { amount, currency }.to_string(),
+        (Some(amount), Some(currency)) => paint::money(amount, currency),
         _ => "-".to_owned(),
     }
 }

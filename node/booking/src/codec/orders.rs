@@ -2,8 +2,8 @@
 
 use crate::codec::wire::{wire_enum, wire_struct, wire_tag};
 use crate::orders::{
-    Cancellation, CancellationState, Contact, DueTask, Exchange, ExchangeAnswer, ExchangeRecord, ExchangeState, Leg,
-    LegExchange, LegPlaces, LegProgress, LegRecord, LegReply, LegReplyView, LegStep, LegView, NewLeg, NewOrder,
+    Cancellation, CancellationState, Contact, DueTask, Exchange, ExchangeAnswer, ExchangeRecord, ExchangeState, Fee,
+    Leg, LegExchange, LegPlaces, LegProgress, LegRecord, LegReply, LegReplyView, LegStep, LegView, NewLeg, NewOrder,
     NewPayment, Order, OrderCommand, OrderId, OrderLeg, OrderRecord, OrderStatus, OrderView, Payment, PaymentRecord,
     PaymentState, Refund, RefundAnswer, RefundPurpose, RefundRecord, RefundState, Report, TaskId,
 };
@@ -44,6 +44,7 @@ wire_enum!(OrderCommand, "command of an order" {
     6 => SellOnAccount { booking, nonce },
     7 => EraseContact { order },
     8 => SettleRefund { order, refund },
+    9 => RekeyContact { order, contact },
 });
 
 wire_enum!(LegStep, "step of a leg" {
@@ -59,7 +60,7 @@ wire_enum!(Report, "report about an order" {
     0 => LegHeld { leg, booking, total, lines },
     1 => PaymentRequested(payment),
     2 => PaymentCreated { payment, provider_id, redirect_url },
-    3 => PaymentRead { payment, state, amount, transaction_id, is_disputed, news_count },
+    3 => PaymentRead { payment, state, amount, transaction_id, is_disputed, news_count, fees },
     4 => CaptureDeclined { payment },
     5 => PaymentRoundEnded { payment, round },
     6 => ConfirmedFree,
@@ -74,6 +75,7 @@ wire_enum!(Report, "report about an order" {
     15 => ExchangeRequested { leg, lines },
     16 => ExchangeHeld { exchange, booking },
     17 => ExchangeAnswered { exchange, paid, answer, lines },
+    18 => FeeCharged { payment, fee },
 });
 
 wire_enum!(ExchangeAnswer, "answer to an exchange" {
@@ -102,7 +104,7 @@ wire_enum!(LegReplyView, "reply of a leg" {
     0 => Reply(reply),
     1 => Cancelled(worth),
     2 => Exchange(answer, lines),
-    3 => NotExchanged(refusal),
+    3 => Refused(refusal),
 });
 
 wire_tag!(OrderStatus {
@@ -219,8 +221,10 @@ wire_struct!(PaymentRecord {
     is_disputed,
     newest_read,
     round,
-    round_began
+    round_began,
+    fees
 });
+wire_struct!(Fee { line, amount });
 wire_struct!(RefundRecord {
     provider_id,
     round_began,

@@ -40,6 +40,7 @@ wire_struct!(DayOfPayments {
     refunds,
     refunded,
     undelivered,
+    fees,
     owed_by_venues
 });
 wire_struct!(NoShowRow {
@@ -99,6 +100,7 @@ wire_enum!(Query, "query" {
     52 => Tasks { venue, until, limit },
     53 => OrderNumber { venue, seq },
     54 => Payments { venue, midnights },
+    55 => Contacts { venue, after },
 });
 
 wire_enum!(
@@ -121,6 +123,7 @@ wire_enum!(
         51 => Contact(contact),
         52 => Tasks(tasks),
         53 => Payments { currency, days, time },
+        54 => Contacts(contacts),
     }
     write(writer) {
         Self::Drawer(view) => write_drawer(writer, view, 31, 32),

@@ -36,6 +36,7 @@ pub(super) fn apply(
             super::confirm::sell_on_account(transaction, venue, *booking, *nonce)
         }
         OrderCommand::SettleRefund { order, refund } => home::settle_refund(transaction, venue, *order, *refund),
+        OrderCommand::RekeyContact { order, contact } => home::rekey_contact(transaction, venue, *order, contact),
         OrderCommand::EraseContact { order } => home::erase_contact(transaction, venue, *order),
     }
 }

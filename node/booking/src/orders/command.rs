@@ -1,6 +1,6 @@
 //! The commands of orders, as the log contains them, from version 3 of the rules on.
 
-use super::{ExchangeAnswer, LegReply, OrderId, PaymentState, RefundAnswer};
+use super::{ExchangeAnswer, Fee, LegReply, OrderId, PaymentState, RefundAnswer};
 use crate::command::{HoldRequest, LineRequest};
 use crate::ids::{BookingId, VenueNo};
 use crate::time::Timestamp;
@@ -66,6 +66,14 @@ pub enum OrderCommand {
         /// Sequence number of the order at its home.
         order: u64,
     },
+    /// Replace the order's contact by the same one, encrypted with a newer key of the operator. A contact that was
+    /// erased stays erased. The outcome is the order.
+    RekeyContact {
+        /// Sequence number of the order at its home.
+        order: u64,
+        /// The contact.
+        contact: Contact,
+    },
 }
 
 impl OrderCommand {
@@ -82,6 +90,7 @@ impl OrderCommand {
             Self::SellOnAccount { .. } => "sell_on_account",
             Self::SettleRefund { .. } => "settle_refund",
             Self::EraseContact { .. } => "erase_contact",
+            Self::RekeyContact { .. } => "rekey_contact",
         }
     }
 }
@@ -158,7 +167,8 @@ pub enum LegStep {
 pub struct LegExchange {
     /// Index of the exchange in the order. A leg ignores requests for exchanges that are older than its last one.
     pub exchange: u16,
-    /// Random value from the router that identifies the exchange, and from which the secrets of its tickets are derived.
+    /// Random value from the router that identifies the exchange, and from which the secrets of its tickets are
+    /// derived.
     pub nonce: u64,
     /// The new places.
     pub lines: Vec<LineRequest>,
@@ -168,8 +178,8 @@ pub struct LegExchange {
     pub paid: i64,
     /// A leg that holds the new places while the buyer pays. The exchange returns it.
     pub held: Option<BookingId>,
-    /// Number of cancellations that the order has had so far. If a request for one of them arrives after the exchange, the
-    /// leg ignores it, because the numbers of lines mean other places then.
+    /// Number of cancellations that the order has had so far. If a request for one of them arrives after the exchange,
+    /// the leg ignores it, because the numbers of lines mean other places then.
     pub cancellations: u16,
 }
 
@@ -212,6 +222,15 @@ pub enum Report {
         is_disputed: bool,
         /// [`OrderRecord::news_count`](super::OrderRecord::news_count) when the payment was read.
         news_count: u32,
+        /// The fees that the provider has named.
+        fees: Vec<Fee>,
+    },
+    /// The provider's statement has a fee for a payment, or for one of its refunds or disputes.
+    FeeCharged {
+        /// Index of the payment.
+        payment: u16,
+        /// The fee.
+        fee: Fee,
     },
     /// The provider refused to create a payment, and will always refuse.
     PaymentRefused {

@@ -1,13 +1,13 @@
-//! Translates between an order and its legs: an [`Instruction`] about a leg into the [`LegStep`] that its venue gets, and
-//! the leg's reply into the [`Report`] that the order gets.
+//! Translates between an order and its legs: an [`Instruction`] about a leg into the [`LegStep`] that its venue gets,
+//! and the leg's reply into the [`Report`] that the order gets.
 
 use super::{
     ExchangeAnswer, ExchangeState, Instruction, LegExchange, LegReply, LegReplyView, LegStep, OrderRecord, Report,
 };
 
 impl OrderRecord {
-    /// The leg that an instruction is about, and its step. `None` if the instruction is about a payment provider. `nonce`
-    /// is a random value, from which the secrets of new tickets are derived.
+    /// The leg that an instruction is about, and its step. `None` if the instruction is about a payment provider.
+    /// `nonce` is a random value, from which the secrets of new tickets are derived.
     #[must_use]
     pub fn leg_step(&self, instruction: Instruction, nonce: u64) -> Option<(u16, LegStep)> {
         Some(match instruction {
@@ -64,8 +64,11 @@ impl LegStep {
                 cancellation: *cancellation,
                 worth: *worth,
             }),
+            (Self::Cancel { cancellation, .. }, LegReplyView::Refused(_)) => Some(Report::CancellationRefused {
+                cancellation: *cancellation,
+            }),
             (_, LegReplyView::Exchange(answer, lines)) => exchanged(*answer, *lines),
-            (_, LegReplyView::NotExchanged(_)) => exchanged(ExchangeAnswer::Refused, 0),
+            (_, LegReplyView::Refused(_)) => exchanged(ExchangeAnswer::Refused, 0),
             (_, LegReplyView::Cancelled(_)) => None,
         };
         // Legs never give the reply to another step. An order ignores this report in every state.

@@ -217,6 +217,27 @@ impl Order {
         self.legs.iter().map(|leg| leg.total).sum()
     }
 
+    /// Price of all legs without their cancelled lines, in minor units.
+    #[must_use]
+    pub fn remaining_total(&self) -> i64 {
+        (0..self.legs.len() as u16).map(|leg| self.remaining_price(leg)).sum()
+    }
+
+    /// Price of a leg without its cancelled lines, in minor units.
+    #[must_use]
+    pub fn remaining_price(&self, leg: u16) -> i64 {
+        let refunded = self.refunds.iter().filter(|refund| match refund.purpose {
+            RefundPurpose::Cancellation(index) => {
+                let cancellation = self.cancellations.get(usize::from(index));
+                cancellation.is_some_and(|known| known.leg == leg && known.state == CancellationState::Done)
+            }
+            // An exchange has changed the price of its leg already.
+            RefundPurpose::Unused(_) | RefundPurpose::Exchange(_) => false,
+        });
+        let total = self.legs.get(usize::from(leg)).map_or(0, |leg| leg.total);
+        total - refunded.map(|refund| refund.amount).sum::<i64>()
+    }
+
     /// Whether the buyer can pay: the order is open and all its places are held.
     #[must_use]
     pub fn can_be_paid(&self) -> bool {
@@ -372,7 +393,10 @@ impl Order {
             return;
         };
         match (reply, self.status) {
-            (super::LegReply::Pinned, OrderStatus::Pinning) if leg.progress < LegProgress::Pinned => {
+            // A leg is finished at this point only if the order was restored from an older backup than the leg.
+            (super::LegReply::Pinned | super::LegReply::Finished, OrderStatus::Pinning)
+                if leg.progress < LegProgress::Pinned =>
+            {
                 leg.progress = LegProgress::Pinned;
                 // `mutant!`: a deliberate bug that only the simulator activates, to check that its tests find it.
                 if self.all_legs(LegProgress::Pinned) || mutant!(CaptureBeforePins) {
@@ -429,7 +453,7 @@ impl Order {
             exchanges: self.exchanges_of(leg),
             state: CancellationState::Done,
         });
-        self.return_money(worth, RefundPurpose::Cancellation(index));
+        self.refund_cancellation(index, worth);
     }
 
     fn leg_cancelled(&mut self, index: u16, worth: i64) {
@@ -440,7 +464,20 @@ impl Order {
             return;
         }
         cancellation.state = CancellationState::Done;
-        self.return_money(worth, RefundPurpose::Cancellation(index));
+        self.refund_cancellation(index, worth);
+    }
+
+    /// Refunds at most what is left of the leg's price. A leg that was restored from an older backup can cancel lines a
+    /// second time, and their refund would be taken from the share of another leg.
+    fn refund_cancellation(&mut self, index: u16, worth: i64) {
+        let leg = self.cancellations[usize::from(index)].leg;
+        // The leg may have dearer places already, if its answer to an exchange is still under way.
+        let exchanges = self
+            .exchanges
+            .iter()
+            .filter(|known| known.leg == leg && known.state == ExchangeState::Unpaid);
+        let left = self.remaining_price(leg) + exchanges.map(|known| known.due).sum::<i64>();
+        self.return_money(worth.min(left), RefundPurpose::Cancellation(index));
     }
 
     fn refund_answered(&mut self, index: u16, round: u16, answer: RefundAnswer) {
@@ -457,7 +494,8 @@ impl Order {
     }
 
     /// Records the refund of an amount. If the buyer has also paid for exchanges, it goes back to several payments, the
-    /// newest first. The payment for an exchange that is under way comes last, because it may not have bought anything yet.
+    /// newest first. The payment for an exchange that is under way comes last, because it may not have bought anything
+    /// yet.
     pub(super) fn return_money(&mut self, amount: i64, purpose: RefundPurpose) {
         if amount <= 0 || self.refunds.iter().any(|refund| refund.purpose == purpose) {
             return;

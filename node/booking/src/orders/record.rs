@@ -79,6 +79,17 @@ pub struct PaymentRecord {
     pub round: u16,
     /// Log time at which the round began.
     pub round_began: Timestamp,
+    /// The provider's fees for the payment, its refunds and its disputes, in the order in which they were reported.
+    pub fees: Vec<Fee>,
+}
+
+/// A fee of a payment provider.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fee {
+    /// Id of the line in the provider's statement. A fee that is reported again has the same id, and is posted once.
+    pub line: String,
+    /// Amount in minor units of the order's currency; negative if the provider returns a fee.
+    pub amount: i64,
 }
 
 /// A refund at its provider.
@@ -150,8 +161,8 @@ pub enum LegReplyView {
     Cancelled(i64),
     /// The answer to an exchange, with the number of lines that the leg has now.
     Exchange(ExchangeAnswer, u16),
-    /// The venue refused an exchange for this reason.
-    NotExchanged(Box<Refusal>),
+    /// The venue refused a cancellation or an exchange for this reason.
+    Refused(Box<Refusal>),
 }
 
 /// An order or leg with something left to do.

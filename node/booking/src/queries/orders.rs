@@ -5,9 +5,9 @@ use std::ops::ControlFlow;
 use crate::ids::VenueNo;
 use crate::keys::{self, Key, Table};
 use crate::orders::{DueTask, OrderId, OrderRecord};
-use crate::query::{Answer, MAX_TASKS};
+use crate::query::{Answer, MAX_CONTACTS, MAX_TASKS};
 use crate::rows::{ReadRows, RowsError};
-use crate::state::{ContactRow, Record, RecordId, VenueRow, read_clock, read_row, venues_in};
+use crate::state::{ContactRow, Record, RecordId, VenueRow, decode_row, read_clock, read_row, venues_in};
 use crate::time::Timestamp;
 use crate::views;
 
@@ -43,6 +43,21 @@ pub(super) fn contact(rows: &impl ReadRows, order: OrderId) -> Result<Option<Ans
     };
     let contact = read_row::<ContactRow>(rows, id)?;
     Ok(Some(Answer::Contact(contact.map(|row| row.0))))
+}
+
+pub(super) fn contacts(rows: &impl ReadRows, venue: VenueNo, after: u64) -> Result<Answer, RowsError> {
+    let seq = after.saturating_add(1);
+    let (_, end) = Key::of_venue(Table::Contact, venue);
+    let mut found = Vec::new();
+    rows.scan(&Key::contact(RecordId { venue, seq }), &end, &mut |key, value| {
+        let seq = keys::last_number(key).unwrap_or_default();
+        found.push(decode_row::<ContactRow>(key, value).map(|row| (seq, row.0)));
+        match found.len() {
+            MAX_CONTACTS => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(()),
+        }
+    })?;
+    found.into_iter().collect::<Result<_, _>>().map(Answer::Contacts)
 }
 
 /// A wrong secret counts as an unknown order.

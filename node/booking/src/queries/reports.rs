@@ -265,6 +265,7 @@ fn add_payments(day: &mut DayOfPayments, entry: &JournalEntry) {
                 day.payments += 1;
                 day.captured = day.captured.saturating_add(amount);
             }
+            (Account::Provider, Reason::Fee) => day.fees = day.fees.saturating_sub(amount),
             (Account::Provider, _) if amount < 0 => {
                 day.refunds += 1;
                 day.refunded = day.refunded.saturating_sub(amount);

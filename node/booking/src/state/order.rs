@@ -81,6 +81,8 @@ pub(crate) struct OrderLink {
     pub(crate) state: Leg,
     /// The cancellations that the order requested: the index of each and what its lines had cost, in minor units.
     pub(crate) cancelled: Vec<(u16, i64)>,
+    /// Indexes of the cancellations that the leg has refused.
+    pub(crate) refused: Vec<u16>,
     /// What each cancellation by the venue itself was worth, oldest first.
     pub(crate) cancelled_by_venue: Vec<i64>,
     /// How many of those the order knows.
@@ -102,6 +104,7 @@ wire_struct!(OrderLink {
     leg,
     state,
     cancelled,
+    refused,
     cancelled_by_venue,
     acknowledged,
     cancel_when_finished,
@@ -110,8 +113,8 @@ wire_struct!(OrderLink {
     due
 });
 
-/// A leg's last answer to a request for an exchange. A request that arrives again gets it again. Otherwise the leg could
-/// exchange its places after the order has given the exchange up.
+/// A leg's last answer to a request for an exchange. A request that arrives again gets it again. Otherwise the leg
+/// could exchange its places after the order has given the exchange up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LastExchange {
     /// Index of the exchange in the order.

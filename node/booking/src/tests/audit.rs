@@ -366,7 +366,10 @@ fn check_ledger(rows: &MapRows) {
             let before = chains.entry(venue).or_insert([0; 32]);
             *before = chain(before, &entry.line(&row, number));
             assert_eq!(*before, entry.hash, "line {number} is chained to the one before");
-            if matches!(entry.reason, Reason::DrawerClosed | Reason::Payment | Reason::Refund) {
+            if matches!(
+                entry.reason,
+                Reason::DrawerClosed | Reason::Payment | Reason::Refund | Reason::Fee
+            ) {
                 return ControlFlow::Continue(());
             }
             let booked = takings.entry((venue.0, entry.booking)).or_default();
@@ -376,7 +379,7 @@ fn check_ledger(rows: &MapRows) {
                         booked.0 += posting.amount;
                     }
                     Account::Tax => booked.1 -= posting.amount,
-                    Account::Sales | Account::CashDifference => {}
+                    Account::Sales | Account::CashDifference | Account::Fees => {}
                 }
             }
             booked.2 += entry.places;

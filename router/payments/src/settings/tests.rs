@@ -24,6 +24,7 @@ fn setting(key: &Path) -> ProviderSetting {
         webhook_secret_env: None,
         api_url: Some("http://127.0.0.1:1".to_owned()),
         requests_per_second: 25,
+        account_requests_per_second: None,
         methods: Vec::new(),
     }
 }
@@ -90,6 +91,11 @@ fn errors_name_the_setting_and_the_remedy() {
             "ROTUNDA_NO_SUCH_VARIABLE is not set",
         ),
         (error(|s| s.requests_per_second = 0), "[0].requests_per_second", "1 to"),
+        (
+            error(|s| s.account_requests_per_second = Some(0)),
+            "[0].account_requests_per_second",
+            "1 to",
+        ),
         (
             error(|s| s.methods = vec!["Card".to_owned()]),
             "[0].methods",

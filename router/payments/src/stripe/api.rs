@@ -16,7 +16,7 @@ use crate::secret::Secret;
 use crate::transport::Transport;
 
 /// Number of endpoints.
-pub(super) const ENDPOINTS: usize = 9;
+pub(super) const ENDPOINTS: usize = 10;
 
 /// The endpoints in use. Stripe limits the number of requests to each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +30,7 @@ pub(super) enum Endpoint {
     Refund,
     Lists,
     Intent,
+    Statement,
 }
 
 /// Sends requests with one secret key, so to one account.
@@ -46,7 +47,7 @@ impl Api {
             transport,
             base: options.api_url.clone(),
             key: options.secret_key.clone(),
-            pace: Pace::new(options.requests_per_second),
+            pace: Pace::new(options.requests_per_second, options.account_requests_per_second),
         }
     }
 

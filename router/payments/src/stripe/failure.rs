@@ -77,7 +77,7 @@ pub(super) fn of(endpoint: Endpoint, response: &Response<Bytes>) -> ProviderErro
     };
     let is_read = matches!(
         endpoint,
-        Endpoint::Account | Endpoint::Read | Endpoint::Lists | Endpoint::Intent
+        Endpoint::Account | Endpoint::Read | Endpoint::Lists | Endpoint::Intent | Endpoint::Statement
     );
     // 424: something that Stripe needs has failed, so the effect is as unknown as after a 500.
     let is_server_error = status.is_server_error() || status == StatusCode::FAILED_DEPENDENCY;
@@ -119,6 +119,7 @@ fn describe(endpoint: Endpoint, status: StatusCode, error: &Details, request: Op
         Endpoint::Cancel => "voiding a payment",
         Endpoint::Refund => "refunding a payment",
         Endpoint::Lists => "reading refunds or disputes",
+        Endpoint::Statement => "reading the statement",
     };
     let request = request.map_or_else(String::new, |id| format!(" (request {})", clean(id)));
     let status = status.as_u16();

@@ -8,11 +8,10 @@ use crate::payment::PaymentId;
 use crate::secret::Secret;
 
 /// Names of the metadata that Rotunda adds to Stripe's objects: the order's number, the payment's number in the order,
-/// and for refunds their mark and round.
+/// and for a refund a digest of what it is for.
 pub(super) const ORDER: &str = "rotunda_order";
 pub(super) const PAYMENT: &str = "rotunda_payment";
 pub(super) const REFUND: &str = "rotunda_refund";
-pub(super) const ROUND: &str = "rotunda_round";
 
 /// Metadata of any object.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -93,6 +92,8 @@ pub(super) enum IntentStatus {
 pub(super) struct Charge {
     #[serde(default)]
     pub(super) disputed: bool,
+    /// Missing until the charge is captured, and for some time afterwards if Stripe captures asynchronously.
+    pub(super) balance_transaction: Option<Expandable<BalanceTransaction>>,
     pub(super) payment_method_details: Option<MethodDetails>,
 }
 
@@ -127,6 +128,34 @@ pub(super) struct Dispute {
     pub(super) status: String,
     #[serde(default)]
     pub(super) is_charge_refundable: bool,
+    #[serde(default)]
+    pub(super) balance_transactions: Vec<BalanceTransaction>,
+}
+
+/// A line of the account's statement. Its amounts are in the account's currency, which may not be that of the payment.
+#[derive(Deserialize)]
+pub(super) struct BalanceTransaction {
+    pub(super) id: String,
+    #[serde(rename = "type", default)]
+    pub(super) kind: String,
+    /// Before fees; negative if money left the account.
+    pub(super) amount: i64,
+    pub(super) fee: i64,
+    pub(super) currency: String,
+    pub(super) source: Option<Expandable<Source>>,
+}
+
+/// The cause of a [`BalanceTransaction`]: a charge, a refund, a dispute, a payout, or something else.
+#[derive(Deserialize)]
+pub(super) struct Source {
+    pub(super) id: String,
+    pub(super) amount: Option<i64>,
+    pub(super) status: Option<String>,
+    /// Only charges have it.
+    pub(super) amount_captured: Option<i64>,
+    pub(super) currency: Option<String>,
+    #[serde(flatten)]
+    pub(super) subject: Subject,
 }
 
 /// A page of a list.

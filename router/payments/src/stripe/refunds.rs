@@ -1,5 +1,6 @@
 //! Creates refunds at Stripe, and reads the refunds and disputes of a payment.
 
+use rotunda_booking::orders::Fee;
 use serde::de::DeserializeOwned;
 
 use super::api::Endpoint;
@@ -11,7 +12,7 @@ use crate::instruction::{Instruction, Step};
 use crate::payment::{Attempt, Dispute, DisputeState, NewRefund, Refund, RefundState};
 
 /// Number of entries on a page of a list: Stripe's maximum.
-const PAGE: usize = 100;
+pub(super) const PAGE: usize = 100;
 /// Maximum number of pages. An order has far fewer refunds; without a limit, a server that always reports another page
 /// would keep this client busy permanently.
 const MAX_PAGES: usize = 20;
@@ -30,19 +31,30 @@ impl Stripe {
             step: Step::Refund { lines: &refund.lines },
         };
         let mark = instruction.mark();
-        // A refund that failed in an earlier round does not count: it is the reason for this round.
-        let is_same = |known: &Refund| {
-            known.mark.as_ref() == Some(&mark) && (known.state != RefundState::Failed || known.round == attempt.round)
+        let made = self.refunds(&transaction).await?;
+        // A refund that failed counts too. Another worker may have reported the failure, and staff then pay the buyer.
+        if let Some(same) = made.iter().find(|made| made.mark.as_ref() == Some(&mark)) {
+            return same_amount(same.clone(), refund);
+        }
+        let is_unknown = |made: &&Refund| {
+            made.state != RefundState::Failed
+                && made
+                    .mark
+                    .as_ref()
+                    .is_some_and(|mark| !refund.known_marks.contains(mark))
         };
-        if let Some(known) = self.refunds(&transaction).await?.into_iter().find(is_same) {
-            return same_amount(known, refund);
+        if let Some(unknown) = made.iter().find(is_unknown) {
+            let reason = format!(
+                "the order does not know its earlier refund {}; was it restored from a backup?",
+                unknown.provider_id
+            );
+            return Err(ProviderError::Refused { reason });
         }
         let mut form = Form::new();
         form.put("payment_intent", &transaction);
         form.put("amount", amount::to_stripe(refund.amount)?);
         put_metadata(&mut form, "metadata", payment);
         form.put(&format!("metadata[{}]", objects::REFUND), &mark);
-        form.put(&format!("metadata[{}]", objects::ROUND), attempt.round);
         let key = instruction.key(attempt.round);
         let created: objects::Refund = self.api.post(Endpoint::Refund, "/v1/refunds", form, &key).await?;
         same_amount(refund_of(created)?, refund)
@@ -54,12 +66,14 @@ impl Stripe {
         refunds.await?.into_iter().map(refund_of).collect()
     }
 
-    /// All disputes of a PaymentIntent, the newest first.
-    pub(super) async fn disputes(&self, transaction: &str) -> Result<Vec<Dispute>, ProviderError> {
+    /// All disputes of a PaymentIntent, the newest first. Adds their fees to `fees`.
+    pub(super) async fn disputes(&self, transaction: &str, fees: &mut Vec<Fee>) -> Result<Vec<Dispute>, ProviderError> {
         let disputes = self.list("/v1/disputes", transaction, |dispute: &objects::Dispute| &dispute.id);
         let disputes = disputes.await?.into_iter().map(|dispute| {
+            let amount = amount::from_stripe(dispute.amount, &dispute.currency)?;
+            fees.extend(dispute.balance_transactions.iter().filter_map(|line| line.fee(amount)));
             Ok(Dispute {
-                amount: amount::from_stripe(dispute.amount, &dispute.currency)?,
+                amount,
                 state: match dispute.status.as_str() {
                     "won" | "warning_closed" => DisputeState::Won,
                     "lost" => DisputeState::Lost,
@@ -104,11 +118,6 @@ impl Stripe {
 fn refund_of(refund: objects::Refund) -> Result<Refund, ProviderError> {
     Ok(Refund {
         mark: refund.metadata.get(objects::REFUND).map(str::to_owned),
-        round: refund
-            .metadata
-            .get(objects::ROUND)
-            .and_then(|round| round.parse().ok())
-            .unwrap_or_default(),
         amount: amount::from_stripe(refund.amount, &refund.currency)?,
         state: match refund.status.as_deref() {
             Some("succeeded") => RefundState::Succeeded,

@@ -55,6 +55,7 @@ pub(super) fn of_session(session: &Session, expected: Money) -> Result<Payment, 
         transaction_id: intent.map(|intent| intent.id.clone()),
         refunds: Vec::new(),
         disputes: Vec::new(),
+        fees: Vec::new(),
     })
 }
 
@@ -115,11 +116,16 @@ fn charge(intent: &PaymentIntent) -> Option<&Charge> {
 }
 
 fn payment(intent: &PaymentIntent, state: PaymentState, amount: Money) -> Payment {
+    let fee = match charge(intent).and_then(|charge| charge.balance_transaction.as_ref()) {
+        Some(Expandable::Object(line)) => line.fee(amount),
+        _ => None,
+    };
     Payment {
         state,
         amount,
         transaction_id: Some(intent.id.clone()),
         refunds: Vec::new(),
         disputes: Vec::new(),
+        fees: fee.into_iter().collect(),
     }
 }

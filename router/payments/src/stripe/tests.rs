@@ -96,6 +96,7 @@ fn stripe_with(
         webhook_secrets: Vec::new(),
         api_url: API_URL.to_owned(),
         requests_per_second: 25,
+        account_requests_per_second: 100,
         methods: Vec::new(),
     };
     change(&mut options);

@@ -10,7 +10,7 @@ use rotunda_booking::time::Timestamp;
 use super::Stripe;
 use super::api::{self, Endpoint};
 use super::form::Form;
-use super::objects::{Event, Expandable, PaymentIntent};
+use super::objects::{Event, Expandable, PaymentIntent, Subject};
 use crate::error::{ProviderError, WebhookError};
 use crate::payment::PaymentId;
 use crate::secret::Secret;
@@ -106,21 +106,23 @@ impl Stripe {
         let header = header.ok_or(WebhookError::Unverified("there is no header stripe-signature"))?;
         verify(&self.webhook_secrets, header, body, now)?;
         let event: Event = serde_json::from_slice(body).map_err(|error| WebhookError::Unreadable(error.to_string()))?;
-        let subject = event.data.object;
+        self.payment_of(&event.data.object)
+            .await
+            .map_err(WebhookError::Unavailable)
+    }
+
+    /// The payment that an object of Stripe belongs to; `None` if Rotunda did not create that payment.
+    pub(super) async fn payment_of(&self, subject: &Subject) -> Result<Option<PaymentId>, ProviderError> {
         if let Some(payment) = subject.metadata.payment() {
             return Ok(Some(payment));
         }
         // Disputes, and refunds made in the dashboard, name the PaymentIntent only. All else has the metadata of its
         // payment, or belongs to another program that uses the account.
         let is_nameless = matches!(subject.object.as_str(), "dispute" | "refund");
-        let transaction = match subject.payment_intent {
+        let transaction = match &subject.payment_intent {
             Some(Expandable::Id(transaction)) if is_nameless => transaction,
             _ => return Ok(None),
         };
-        self.payment_of(&transaction).await.map_err(WebhookError::Unavailable)
-    }
-
-    async fn payment_of(&self, transaction: &str) -> Result<Option<PaymentId>, ProviderError> {
         let path = api::path("/v1/payment_intents/", transaction, "")?;
         let intent: PaymentIntent = self.api.get(Endpoint::Intent, &path, Form::new()).await?;
         Ok(intent.metadata.payment())

@@ -12,8 +12,8 @@ use sha2::{Digest, Sha256};
 
 use super::{ClusterError, Progress, Worker, unexpected};
 
-/// The secret of the leg that holds the new places of an exchange. A digest, because the secrets of the exchange's tickets
-/// are derived from `nonce` itself.
+/// The secret of the leg that holds the new places of an exchange. A digest, because the secrets of the exchange's
+/// tickets are derived from `nonce` itself.
 fn hold_secret(nonce: u64) -> u64 {
     let digest = Sha256::new()
         .chain_update(b"rotunda hold of an exchange 1")
@@ -24,8 +24,8 @@ fn hold_secret(nonce: u64) -> u64 {
         .fold(0, |secret, byte| secret << 8 | u64::from(*byte))
 }
 
-/// The idempotency key of a command. Only a hold needs one: the state of an order or leg ignores every other command that
-/// arrives again.
+/// The idempotency key of a command. Only a hold needs one: the state of an order or leg ignores every other command
+/// that arrives again.
 #[must_use]
 pub fn command_key(command: &OrderCommand) -> Option<CommandKey> {
     let OrderCommand::HoldLeg(leg) = command else {
@@ -65,11 +65,14 @@ impl Worker {
         };
         self.return_old_hold(order, instruction, booking).await?;
         let outcome = self.leg_command(booking, step.clone()).await?;
+        if let Some(reports) = self.resolve_contradiction(order, leg, booking, &step, &outcome).await? {
+            return Ok(Progress::Reports(reports));
+        }
         Ok(match (outcome, &step) {
             (Ok(LegView { reply: Some(reply), .. }), _) => {
                 let report = step.report(leg, &reply);
                 match reply {
-                    LegReplyView::NotExchanged(refusal) => Progress::Refused(*refusal, report),
+                    LegReplyView::Refused(refusal) => Progress::Refused(*refusal, report),
                     _ => Progress::Reports(vec![report]),
                 }
             }
@@ -82,21 +85,6 @@ impl Worker {
                 let refused = LegReplyView::Exchange(ExchangeAnswer::Refused, 0);
                 Progress::Refused(refusal, step.report(leg, &refused))
             }
-            // A venue can lack the booking only after its shard was restored from a backup. The places are then free,
-            // so there is nothing to return, and the leg cannot be pinned. If the booking has to be confirmed, the
-            // buyer has paid: that needs a person, and is a `Progress::Later`.
-            (Err(refusal), LegStep::Return) if refusal.code == RefusalCode::UnknownBooking => {
-                Progress::Reports(vec![Report::LegAnswered {
-                    leg,
-                    reply: LegReply::Returned,
-                }])
-            }
-            (Err(refusal), LegStep::Pin) if refusal.code == RefusalCode::UnknownBooking => {
-                Progress::Reports(vec![Report::LegAnswered {
-                    leg,
-                    reply: LegReply::Refused,
-                }])
-            }
             (Err(refusal), _) => Progress::Later(format!(
                 "the venue of leg {leg} of order {} refuses: {}",
                 order.reference, refusal.detail
@@ -104,8 +92,8 @@ impl Worker {
         })
     }
 
-    /// Returns the places that a museum still holds for an exchange that the buyer has given up. Otherwise they would be
-    /// missing for the next exchange, and be held after a cancellation.
+    /// Returns the places that a museum still holds for an exchange that the buyer has given up. Otherwise they would
+    /// be missing for the next exchange, and be held after a cancellation.
     async fn return_old_hold(
         &self,
         order: &OrderView,
@@ -128,8 +116,8 @@ impl Worker {
         Ok(())
     }
 
-    /// Holds the new places of an exchange while the buyer pays the difference in price. If the venue refuses, nothing is
-    /// held. The exchange can succeed nevertheless, because it also frees the old places.
+    /// Holds the new places of an exchange while the buyer pays the difference in price. If the venue refuses, nothing
+    /// is held. The exchange can succeed nevertheless, because it also frees the old places.
     ///
     /// # Errors
     /// If the cluster does not answer.
@@ -170,7 +158,7 @@ impl Worker {
         }
     }
 
-    async fn leg_command(
+    pub(super) async fn leg_command(
         &self,
         booking: BookingId,
         step: LegStep,

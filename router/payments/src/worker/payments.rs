@@ -214,6 +214,7 @@ impl Worker {
                     transaction_id: None,
                     is_disputed: false,
                     news_count: order.order.news_count,
+                    fees: Vec::new(),
                 }])
             }
             Err(error) => later(order, &error),
@@ -274,25 +275,15 @@ impl Worker {
         let is_new = state > stored.state && !stored.state.is_final()
             || found.transaction_id.is_some() && found.transaction_id != known.record.transaction_id
             || is_disputed != known.record.is_disputed
+            || found.fees.iter().any(|fee| !known.record.fees.contains(fee))
             || order.order.news.contains(&index);
         let mut reports = Vec::new();
         for (number, refund) in (0u16..).zip(&order.order.state.refunds) {
             if refund.payment != index {
                 continue;
             }
-            let lines = refund_lines(&order.order, refund.purpose);
-            let mark = Instruction {
-                cluster: "",
-                payment: &known.id,
-                step: Step::Refund { lines: &lines },
-            }
-            .mark();
-            // Compare the id, if it is known: the order may be in a later round than the one that created the refund.
-            let known_id = &order.order.refunds[usize::from(number)].provider_id;
-            let is_same = |found: &&Refund| match known_id {
-                Some(id) => found.provider_id == *id,
-                None => found.mark.as_ref() == Some(&mark) && found.round == u32::from(refund.round),
-            };
+            let mark = refund_mark(&order.order, &known.id, refund.purpose);
+            let is_same = |found: &&Refund| found.mark.as_ref() == Some(&mark);
             if let Some(found) = found.refunds.iter().find(is_same)
                 && refund_state(found) > refund.state
             {
@@ -310,6 +301,7 @@ impl Worker {
                 transaction_id: transaction,
                 is_disputed,
                 news_count: order.order.news_count,
+                fees: found.fees.clone(),
             });
         }
         if reports.is_empty() {
@@ -345,6 +337,13 @@ impl Worker {
                 ..known.amount
             },
             lines: refund_lines(&order.order, refund.purpose),
+            known_marks: order
+                .order
+                .state
+                .refunds
+                .iter()
+                .map(|refund| refund_mark(&order.order, &known.id, refund.purpose))
+                .collect(),
         };
         let attempt = Attempt {
             round: u32::from(refund.round),
@@ -380,6 +379,11 @@ impl Worker {
                     }
                     Err(error) => return later(order, &error),
                 }
+                // Nor if the refund was refused only because this worker had not heard of a newer one.
+                let current = self.order(order.id).await;
+                if !current.is_ok_and(|current| current.order.refunds.len() == order.order.refunds.len()) {
+                    return Progress::Later(format!("order {} may have changed during its refund", order.reference));
+                }
                 tracing::error!(
                     order = order.reference,
                     reason,
@@ -397,6 +401,19 @@ fn pay_until(order: &OrderRecord, number: u32) -> Timestamp {
     let payment = order.state.payments.get(number as usize - 1);
     let exchange = payment.and_then(|payment| order.exchanges.get(usize::from(payment.exchange?)));
     exchange.map_or(order.expires_at, |exchange| exchange.expires_at)
+}
+
+/// The text by which a refund is found again at the provider.
+fn refund_mark(order: &OrderRecord, payment: &PaymentId, purpose: RefundPurpose) -> String {
+    let step = Step::Refund {
+        lines: &refund_lines(order, purpose),
+    };
+    Instruction {
+        cluster: "",
+        payment,
+        step,
+    }
+    .mark()
 }
 
 /// What a refund is for, as part of its idempotency key. Lines that were cancelled are named, not the number of the

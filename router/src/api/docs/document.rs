@@ -41,6 +41,8 @@ const OPERATIONS: &[(&str, Method, &str)] = &[
         Method::POST,
         "/v1/admin/orders/{order}/refunds/{refund}/settle",
     ),
+    ("reconcilePayments", Method::POST, "/v1/admin/payments/reconcile"),
+    ("rekeyContacts", Method::POST, "/v1/admin/venues/{venue}/contacts/rekey"),
     ("createBooking", Method::POST, "/v1/bookings"),
     ("getBooking", Method::GET, "/v1/bookings/{booking}"),
     ("extendBooking", Method::POST, "/v1/bookings/{booking}/extend"),

@@ -31,8 +31,8 @@ const MAX_ORDERS: usize = 4_096;
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct AttentionList {
     orders: Vec<NeedsAttention>,
-    /// `false` if a museum has too many open orders to look at all of them, as in the first minutes of a great sale. Ask
-    /// again later.
+    /// `false` if a museum has too many open orders to look at all of them, as in the first minutes of a great sale.
+    /// Ask again later.
     is_complete: bool,
 }
 
@@ -151,8 +151,8 @@ fn needs(order: &OrderView, venue: &str, attention: Attention) -> NeedsAttention
             AttentionReason::RefundFailed,
             Some(refund + 1),
             state.refunds[usize::from(refund)].amount,
-            "See in the provider's dashboard what the buyer has got back. Pay out the rest in another way, then note it with \
-             `rotunda payments settle`.",
+            "See in the provider's dashboard what the buyer has got back, by refunds or by a dispute. Pay out the rest in \
+             another way, then note it with `rotunda payments settle`.",
         ),
         Attention::RefundOfDisputedPayment(refund) => (
             AttentionReason::Disputed,

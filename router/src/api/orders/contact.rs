@@ -1,14 +1,19 @@
-//! Erases the buyer's contact.
+//! Erases a buyer's contact, and moves contacts to the operator's newest key.
 
 use axum::response::Response;
+use futures::future::try_join_all;
 use http::StatusCode;
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::orders::{OrderCommand, OrderId};
+use rotunda_booking::query::{Answer, MAX_CONTACTS, Query};
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use super::view::Order;
-use super::{apply, find, respond};
-use crate::api::call::{Call, PathParams};
-use crate::api::error::{Problem, ProblemBody};
+use super::{apply, find, must_be_upgraded, respond};
+use crate::api::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
+use crate::api::error::{Code, Problem, ProblemBody};
+use crate::api::paging;
 
 /// Erase the buyer's contact.
 ///
@@ -37,4 +42,81 @@ pub(crate) async fn erase(call: Call, PathParams(order): PathParams<String>) -> 
     };
     let erased = apply(&call, &command, "/v1/orders/{order}/contact").await?;
     respond(&call, StatusCode::OK, &erased).await
+}
+
+/// The result for a page of contacts.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct RekeyedContacts {
+    /// Number of the newest key in this router's key file.
+    key: u32,
+    /// Contacts that were moved to this key.
+    moved: usize,
+    /// Contacts that already had this key or a newer one.
+    current: usize,
+    /// Contacts whose key is not in the file any more.
+    unreadable: usize,
+    /// `cursor` of the next page. Missing on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_cursor: Option<String>,
+}
+
+/// Move a venue's contacts to the newest key.
+///
+/// Handles up to 200 contacts. After the last page, no contact of the venue needs an older key of the key file. The
+/// request can be repeated.
+#[utoipa::path(
+    post, path = "/v1/admin/venues/{venue}/contacts/rekey", tag = "orders",
+    params(
+        ("venue" = String, Path, description = "Venue id"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+    ),
+    responses(
+        (status = 200, body = RekeyedContacts),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn rekey(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
+    must_be_upgraded(&call)?;
+    let [cursor] = call.parameters(["cursor"])?;
+    let after = paging::start_after(cursor.as_deref())?.map_or(Ok(0), |seq| seq.parse());
+    let after = after.map_err(|_| invalid_parameter("cursor", "send `next_cursor` of the previous page unchanged"))?;
+    let venue = call.venue(&slug, "{venue}")?;
+    let keys = call.state.contacts.keys().ok_or_else(|| {
+        let detail =
+            "This router has no valid contact keys. Set `contact_keys_file`, and check it with `rotunda config check`.";
+        Problem::new(Code::ContactsUnavailable, detail)
+    })?;
+    let query = Query::Contacts {
+        venue: venue.number,
+        after,
+    };
+    let Answer::Contacts(contacts) = call.query(&query, venue.shard).await?.answer else {
+        return Err(unknown_venue(&slug, "{venue}"));
+    };
+    let commands: Vec<Command> = contacts
+        .iter()
+        .filter_map(|(order, contact)| {
+            let (order, contact) = (*order, keys.rewrap(contact)?);
+            Some(Command {
+                key: None,
+                fingerprint: 0,
+                venue: venue.number,
+                actor: None,
+                operation: Operation::Order(Box::new(OrderCommand::RekeyContact { order, contact })),
+            })
+        })
+        .collect();
+    let instance = "/v1/admin/venues/{venue}/contacts/rekey";
+    try_join_all(commands.iter().map(|command| apply(&call, command, instance))).await?;
+    let key = keys.newest_number();
+    let current = contacts.iter().filter(|(_, contact)| contact.key_number >= key).count();
+    let last = contacts.get(MAX_CONTACTS - 1);
+    let page = RekeyedContacts {
+        key,
+        moved: commands.len(),
+        current,
+        unreadable: contacts.len() - current - commands.len(),
+        next_cursor: last.map(|(seq, _)| paging::encode_cursor(&seq.to_string())),
+    };
+    Ok(no_store(json(StatusCode::OK, &page)))
 }

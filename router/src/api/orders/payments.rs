@@ -6,12 +6,13 @@ use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::Command;
 use rotunda_booking::orders::{NewPayment, OrderStatus, PaymentState, Report};
+use rotunda_booking::outcome::Outcome;
 use rotunda_payments::WebhookError;
 use rotunda_payments::worker::{Reads, WebhookProblem};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{apply, cluster_problem, find, read, report, respond, respond_later};
+use super::{apply, cluster_problem, find, find_id, read, report, respond, respond_later};
 use crate::api::body;
 use crate::api::bookings::EmptyBody;
 use crate::api::call::{Call, PathParams, json, no_store, unavailable};
@@ -57,8 +58,8 @@ pub(crate) struct BegunPayment<'a> {
 
 /// Begin a payment.
 ///
-/// Send the buyer's browser to `redirect_url`, and confirm the order when it comes back. If a payment fails or the buyer
-/// changes their mind, begin another one: only one payment pays, and money from others is returned.
+/// Send the buyer's browser to `redirect_url`, and confirm the order when it comes back. If a payment fails or the
+/// buyer changes their mind, begin another one: only one payment pays, and money from others is returned.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/payments", tag = "orders", request_body = PaymentRequest,
     params(
@@ -77,8 +78,10 @@ pub(crate) async fn begin(
 ) -> Result<Response, Problem> {
     let key = Key::required(&call.headers, &call.caller)?;
     let request: PaymentRequest = body::read(&call.headers, &bytes)?;
-    let id = find(&call, &order, None).await?.id;
-    let provider = provider(&call, request.provider)?;
+    let id = find_id(&call, &order).await?;
+    let provider = provider(&call, request.provider, |detail| {
+        body::invalid_field("/provider", detail)
+    })?;
     check_return_url(&request.return_url, &id.to_string())?;
     spend_on_payment(&call.state, &call.caller)?;
     let mut fingerprint = Fingerprint::of("payment");
@@ -98,9 +101,18 @@ pub(crate) async fn begin(
         ..report(&call, id, requested)
     };
     // A retry gets the stored answer, in which this request's payment is still the last one.
-    let stored = apply(&call, &command, "/v1/orders/{order}/payments").await?;
+    let applied = call
+        .apply(&command, "/v1/orders/{order}/payments", |_, _| "{order}".to_owned())
+        .await?;
+    let Outcome::Order(stored) = applied.outcome else {
+        return Err(applied.unexpected_outcome());
+    };
     let index = stored.order.payments.len().saturating_sub(1);
-    let current = read(&call, id).await?;
+    let current = if applied.replayed {
+        read(&call, id).await?
+    } else {
+        *stored
+    };
     let driven = call
         .state
         .worker
@@ -138,7 +150,9 @@ pub(crate) async fn begin(
     Ok(no_store(json(StatusCode::CREATED, &begun)))
 }
 
-fn provider(call: &Call, wanted: Option<String>) -> Result<String, Problem> {
+/// The provider that a request names, or the only one. `invalid` makes the error that points at the name in the
+/// request.
+pub(super) fn provider(call: &Call, wanted: Option<String>, invalid: fn(String) -> Problem) -> Result<String, Problem> {
     let known: Vec<&str> = call.state.worker.providers().collect();
     match (wanted, known.as_slice()) {
         (_, []) => Err(Problem::new(
@@ -147,10 +161,7 @@ fn provider(call: &Call, wanted: Option<String>) -> Result<String, Problem> {
         )),
         (Some(wanted), _) if known.contains(&wanted.as_str()) => Ok(wanted),
         (None, [only]) => Ok((*only).to_owned()),
-        _ => Err(body::invalid_field(
-            "/provider",
-            format!("name one of: {}", known.join(", ")),
-        )),
+        _ => Err(invalid(format!("name one of: {}", known.join(", ")))),
     }
 }
 
@@ -176,9 +187,9 @@ fn provider_unavailable() -> Problem {
 
 /// Confirm an order.
 ///
-/// Call this when the buyer comes back from the provider's page; it can be repeated any number of times. With status 200
-/// the response has the tickets. With 202 the payment is still being processed: ask again after `Retry-After`. Tickets
-/// are also issued without this request, as soon as the provider reports the payment.
+/// Call this when the buyer comes back from the provider's page; it can be repeated any number of times. With status
+/// 200 the response has the tickets. With 202 the payment is still being processed: ask again after `Retry-After`.
+/// Tickets are also issued without this request, as soon as the provider reports the payment.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/confirm", tag = "orders", request_body(content = Option<EmptyBody>),
     params(("order" = String, Path, description = "Order id")),

@@ -26,8 +26,8 @@ use crate::idempotency::Key;
 
 /// Place an order.
 ///
-/// Holds places at one or several museums, all of them or none, until `expires_at`. Then create a payment, let the buyer
-/// pay, and confirm the order. An order for places that cost nothing only needs the confirmation.
+/// Holds places at one or several museums, all of them or none, until `expires_at`. Then create a payment, let the
+/// buyer pay, and confirm the order. An order for places that cost nothing only needs the confirmation.
 ///
 /// Name either a `bundle` with its `units` and one slot for each of its museums, or single `lines`.
 #[utoipa::path(

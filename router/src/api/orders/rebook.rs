@@ -38,10 +38,10 @@ pub(crate) struct RebookOrder {
 
 /// Exchange the places of an order at one museum for others there.
 ///
-/// The exchange succeeds completely or changes nothing. If the new places cost less, the difference is refunded. If they
-/// cost more, the old tickets stay valid for now, and `exchange` of the response says what is due: begin a payment as for
-/// a new order, and confirm the order afterwards. With status 202 the museum has not answered yet: send the request again
-/// after `Retry-After`, with the same key.
+/// The exchange succeeds completely or changes nothing. If the new places cost less, the difference is refunded. If
+/// they cost more, the old tickets stay valid for now, and `exchange` of the response says what is due: begin a payment
+/// as for a new order, and confirm the order afterwards. With status 202 the museum has not answered yet: send the
+/// request again after `Retry-After`, with the same key.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/rebook", tag = "orders", request_body = RebookOrder,
     params(

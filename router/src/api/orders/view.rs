@@ -1,8 +1,6 @@
 //! Orders as JSON.
 
-use rotunda_booking::orders::{
-    self, CancellationState, ExchangeState, OrderStatus, OrderView, PaymentState, RefundState,
-};
+use rotunda_booking::orders::{self, ExchangeState, OrderStatus, OrderView, PaymentState, RefundState};
 use rotunda_booking::outcome::{BookingStatus, BookingView};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -113,8 +111,8 @@ pub(crate) enum ExchangeStatusName {
     Unpaid,
     /// The buyer has paid the difference, and the museum exchanges the places.
     Paid,
-    /// The buyer did not pay in time, or the new places were gone. The old tickets stay valid, and money that was paid is
-    /// returned.
+    /// The buyer did not pay in time, or the new places were gone. The old tickets stay valid, and money that was paid
+    /// is returned.
     Failed,
 }
 
@@ -129,6 +127,9 @@ pub(crate) struct Payment<'a> {
     provider: &'a str,
     status: PaymentStatusName,
     amount: Money<'a>,
+    /// Present if the buyer disputes the payment at the bank, or has won such a dispute.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disputed: Option<bool>,
     /// For an open payment: the page where the buyer pays.
     #[serde(skip_serializing_if = "Option::is_none")]
     redirect_url: Option<&'a str>,
@@ -220,6 +221,7 @@ impl<'a> Order<'a> {
             provider: &record.provider,
             status: payment.state.into(),
             amount: Money::new(payment.amount, currency),
+            disputed: record.is_disputed.then_some(true),
             redirect_url: record
                 .redirect_url
                 .as_deref()
@@ -239,7 +241,7 @@ impl<'a> Order<'a> {
                 _ => state.status.into(),
             },
             bundle: order.bundle.as_deref(),
-            total: Money::new(remaining_total(state), currency),
+            total: Money::new(state.remaining_total(), currency),
             created_at: time(order.created_at),
             expires_at: (state.status == OrderStatus::Open).then(|| time(order.expires_at)),
             legs: legs.collect(),
@@ -284,20 +286,6 @@ fn shown_exchange(order: &orders::Order) -> Option<u16> {
 
 fn is_cancelled((_, booking): &(String, BookingView)) -> bool {
     booking.status == BookingStatus::Cancelled
-}
-
-/// The price without cancelled lines.
-fn remaining_total(order: &orders::Order) -> i64 {
-    let is_done = |index: u16| {
-        let cancellation = order.cancellations.get(usize::from(index));
-        cancellation.is_some_and(|cancellation| cancellation.state == CancellationState::Done)
-    };
-    let refunded = order.refunds.iter().filter(|refund| match refund.purpose {
-        orders::RefundPurpose::Cancellation(index) => is_done(index),
-        // An exchange has changed the price of its leg already.
-        orders::RefundPurpose::Unused(_) | orders::RefundPurpose::Exchange(_) => false,
-    });
-    order.total() - refunded.map(|refund| refund.amount).sum::<i64>()
 }
 
 impl<'a> Refund<'a> {

@@ -1,4 +1,4 @@
-//! The report of payments: what payment providers received and returned on each day, to compare with their own
+//! The report of payments: what payment providers received, returned and charged on each day, to compare with their
 //! statements, and what museums owe each other. An order over several museums is paid at its first one, which owes the
 //! others their part.
 
@@ -59,30 +59,34 @@ pub(crate) struct Payments<'a> {
     refunded: Money<'a>,
     /// Amount of refunds that the provider could not deliver. It has this money again, and the buyers are owed it.
     undelivered: Money<'a>,
-    /// `captured` minus `refunded` plus `undelivered`: what the provider holds for the museum, before its fees.
+    /// Fees that the provider charged for payments, refunds and disputes.
+    fees: Money<'a>,
+    /// `captured` minus `refunded` plus `undelivered` minus `fees`: the change of the ledger's account `provider`.
     balance: Money<'a>,
     /// What the other museums of shared orders owe to this one. Negative if this one owes them.
     owed_by_venues: Money<'a>,
 }
 
 /// Names of the columns of a day. Amounts are in minor units, as everywhere in the API.
-const COLUMNS: [&str; 9] = [
+const COLUMNS: [&str; 10] = [
     "day",
     "payments",
     "captured",
     "refunds",
     "refunded",
     "undelivered",
+    "fees",
     "balance",
     "owed_by_venues",
     "currency",
 ];
 
 /// The amounts again, as spreadsheets read them.
-const DECIMAL_COLUMNS: [&str; 5] = [
+const DECIMAL_COLUMNS: [&str; 6] = [
     "captured_decimal",
     "refunded_decimal",
     "undelivered_decimal",
+    "fees_decimal",
     "balance_decimal",
     "owed_by_venues_decimal",
 ];
@@ -149,6 +153,7 @@ const fn balance(sums: &DayOfPayments) -> i64 {
     sums.captured
         .saturating_sub(sums.refunded)
         .saturating_add(sums.undelivered)
+        .saturating_sub(sums.fees)
 }
 
 fn payments<'a>(sums: &DayOfPayments, currency: &'a str) -> Payments<'a> {
@@ -159,6 +164,7 @@ fn payments<'a>(sums: &DayOfPayments, currency: &'a str) -> Payments<'a> {
         refunds: sums.refunds,
         refunded: money(sums.refunded),
         undelivered: money(sums.undelivered),
+        fees: money(sums.fees),
         balance: money(balance(sums)),
         owed_by_venues: money(sums.owed_by_venues),
     }
@@ -171,6 +177,7 @@ fn total(days: &[DayOfPayments]) -> DayOfPayments {
         refunds: sum.refunds.saturating_add(day.refunds),
         refunded: sum.refunded.saturating_add(day.refunded),
         undelivered: sum.undelivered.saturating_add(day.undelivered),
+        fees: sum.fees.saturating_add(day.fees),
         owed_by_venues: sum.owed_by_venues.saturating_add(day.owed_by_venues),
     })
 }
@@ -181,10 +188,11 @@ fn put_row(table: &mut CsvTable, day: &str, sums: &DayOfPayments, currency: &str
         sums.captured,
         sums.refunded,
         sums.undelivered,
+        sums.fees,
         balance(sums),
         sums.owed_by_venues,
     ];
-    let [captured, refunded, undelivered, balance, owed] = amounts.map(|amount| amount.to_string());
+    let [captured, refunded, undelivered, fees, balance, owed] = amounts.map(|amount| amount.to_string());
     let [payments, refunds] = [sums.payments, sums.refunds].map(|count| count.to_string());
     let columns = [
         day,
@@ -193,6 +201,7 @@ fn put_row(table: &mut CsvTable, day: &str, sums: &DayOfPayments, currency: &str
         &refunds,
         &refunded,
         &undelivered,
+        &fees,
         &balance,
         &owed,
         currency,

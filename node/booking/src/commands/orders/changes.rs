@@ -19,8 +19,27 @@ pub(super) struct Cancellation<'a> {
     pub(super) by_staff: bool,
 }
 
-/// Cancels lines under the same rules as for other bookings. Returns what the lines had cost.
+/// Cancels lines, or refuses. A refusal is final: the order then gives the cancellation up, so a late copy of the
+/// request would void tickets that are never refunded.
 pub(super) fn cancel(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    requested: &Cancellation<'_>,
+) -> Result<LegReplyView, CommandError> {
+    let refusal = match try_to_cancel(transaction, id, requested) {
+        Ok(worth) => return Ok(LegReplyView::Cancelled(worth)),
+        Err(CommandError::Refused(refusal)) => refusal,
+        Err(failed) => return Err(failed),
+    };
+    let booking = booking_of(transaction, id)?;
+    if !link_of(&booking, id)?.refused.contains(&requested.number) {
+        store(transaction, id, booking, |link| link.refused.push(requested.number))?;
+    }
+    Ok(LegReplyView::Refused(Box::new(refusal)))
+}
+
+/// Cancels lines under the same rules as for other bookings. Returns what the lines had cost.
+fn try_to_cancel(
     transaction: &mut Transaction<'_>,
     id: RecordId,
     requested: &Cancellation<'_>,
@@ -56,6 +75,10 @@ pub(super) fn cancel(
     if booking.remaining_lines().any(|(line, _)| !selected(line)) {
         cancel::check_remaining_lines(&catalogue, &booking, selected)?;
     }
+    if link.refused.contains(&requested.number) {
+        let detail = "this cancellation was refused a moment ago; request it again with a new Idempotency-Key";
+        return Err(Refusal::new(RefusalCode::OrderState, detail).into());
+    }
     let worth = booking
         .remaining_lines()
         .filter(|(line, _)| selected(*line))
@@ -83,8 +106,8 @@ pub(super) fn exchange(
         if is_same && is_answered {
             return Ok(LegReplyView::Exchange(last.answer, lines));
         }
-        // The order has given this exchange up. Or the order's shard was restored from a backup: then the buyer requests
-        // the exchange again, until its number is new.
+        // The order has given this exchange up. Or the order's shard was restored from a backup: then the buyer
+        // requests the exchange again, until its number is new.
         if wanted.exchange < last.exchange {
             return Ok(LegReplyView::Exchange(ExchangeAnswer::Refused, lines));
         }
@@ -108,7 +131,7 @@ pub(super) fn exchange(
         }
     })?;
     Ok(match refusal {
-        Some(refusal) => LegReplyView::NotExchanged(Box::new(refusal)),
+        Some(refusal) => LegReplyView::Refused(Box::new(refusal)),
         None => LegReplyView::Exchange(answer, lines),
     })
 }

@@ -15,8 +15,8 @@ use crate::catalogue::bounds::MAX_LEGS;
 use crate::ids::VenueNo;
 use crate::inventory::{CommandError, Transaction};
 use crate::orders::{
-    Event, Instruction, LegRecord, NewOrder, Order, OrderId, OrderRecord, OrderStatus, RefundRecord, RefundState,
-    Report, TaskId,
+    Contact, Event, Instruction, LegRecord, NewOrder, Order, OrderId, OrderRecord, OrderStatus, RefundRecord,
+    RefundState, Report, TaskId,
 };
 use crate::outcome::{Outcome, Refusal, RefusalCode};
 use crate::state::{ContactRow, RecordId};
@@ -215,6 +215,24 @@ pub(super) fn erase_contact(
     let id = RecordId { venue, seq };
     let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
     *transaction.row_mut::<ContactRow>(id)? = None;
+    Change::new(transaction, id, record).store(0)
+}
+
+/// Stores a contact whose key is encrypted with a newer key of the operator.
+pub(super) fn rekey_contact(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    seq: u64,
+    contact: &Contact,
+) -> Result<Outcome, CommandError> {
+    let id = RecordId { venue, seq };
+    let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
+    // Since the router read the contact, it may have been erased, or another router may have used an even newer key.
+    let is_older =
+        |ContactRow(stored): &ContactRow| stored.sealed == contact.sealed && stored.key_number < contact.key_number;
+    if transaction.row::<ContactRow>(id)?.is_some_and(is_older) {
+        *transaction.row_mut::<ContactRow>(id)? = Some(ContactRow(contact.clone()));
+    }
     Change::new(transaction, id, record).store(0)
 }
 

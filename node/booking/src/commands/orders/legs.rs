@@ -59,6 +59,7 @@ pub(super) fn new_link(order: crate::orders::OrderId, leg: u16) -> OrderLink {
         leg,
         state: Leg::Held,
         cancelled: Vec::new(),
+        refused: Vec::new(),
         cancelled_by_venue: Vec::new(),
         acknowledged: 0,
         cancel_when_finished: Vec::new(),
@@ -158,7 +159,7 @@ pub(super) fn take_step(
                 lines,
                 by_staff: *by_staff,
             };
-            Some(LegReplyView::Cancelled(changes::cancel(transaction, id, &requested)?))
+            Some(changes::cancel(transaction, id, &requested)?)
         }
         LegStep::Exchange(exchange) => Some(changes::exchange(transaction, id, exchange)?),
         LegStep::Acknowledge { cancellations } => {

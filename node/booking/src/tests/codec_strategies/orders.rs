@@ -127,18 +127,23 @@ fn report() -> impl Strategy<Value = Report> {
             payment_state(),
             any::<i64>(),
             maybe_text(),
-            any::<(bool, u32)>()
+            any::<(bool, u32)>(),
+            few(fee())
         )
-            .prop_map(|(payment, state, amount, transaction_id, (is_disputed, news_count))| {
-                Report::PaymentRead {
-                    payment,
-                    state,
-                    amount,
-                    transaction_id,
-                    is_disputed,
-                    news_count,
+            .prop_map(
+                |(payment, state, amount, transaction_id, (is_disputed, news_count), fees)| {
+                    Report::PaymentRead {
+                        payment,
+                        state,
+                        amount,
+                        transaction_id,
+                        is_disputed,
+                        news_count,
+                        fees,
+                    }
                 }
-            }),
+            ),
+        (index(), fee()).prop_map(|(payment, fee)| Report::FeeCharged { payment, fee }),
         index().prop_map(|payment| Report::PaymentRefused { payment }),
         index().prop_map(|payment| Report::CaptureDeclined { payment }),
         (index(), index()).prop_map(|(payment, round)| Report::PaymentRoundEnded { payment, round }),
@@ -214,6 +219,7 @@ pub(in crate::tests) fn command() -> impl Strategy<Value = OrderCommand> {
         (booking_id(), any::<u64>()).prop_map(|(booking, nonce)| OrderCommand::SellOnAccount { booking, nonce }),
         any::<(u64, u16)>().prop_map(|(order, refund)| OrderCommand::SettleRefund { order, refund }),
         any::<u64>().prop_map(|order| OrderCommand::EraseContact { order }),
+        (any::<u64>(), contact()).prop_map(|(order, contact)| OrderCommand::RekeyContact { order, contact }),
     ]
 }
 
@@ -302,6 +308,10 @@ fn state() -> impl Strategy<Value = Order> {
     )
 }
 
+fn fee() -> impl Strategy<Value = Fee> {
+    (text(), any::<i64>()).prop_map(|(line, amount)| Fee { line, amount })
+}
+
 fn record() -> impl Strategy<Value = OrderRecord> {
     let leg = (venue(), prop::option::of(booking_id()), any::<u16>()).prop_map(|(venue, booking, lines)| LegRecord {
         venue,
@@ -309,18 +319,21 @@ fn record() -> impl Strategy<Value = OrderRecord> {
         lines,
     });
     let texts = (text(), text(), maybe_text(), maybe_text(), maybe_text());
-    let payment = (texts, any::<(bool, bool, u16, u32)>(), time()).prop_map(
-        |((provider, return_url, provider_id, redirect_url, transaction_id), numbers, round_began)| PaymentRecord {
-            provider,
-            return_url,
-            own_form: numbers.0,
-            provider_id,
-            redirect_url,
-            transaction_id,
-            is_disputed: numbers.1,
-            newest_read: numbers.3,
-            round: numbers.2,
-            round_began,
+    let payment = (texts, any::<(bool, bool, u16, u32)>(), time(), few(fee())).prop_map(
+        |((provider, return_url, provider_id, redirect_url, transaction_id), numbers, round_began, fees)| {
+            PaymentRecord {
+                provider,
+                return_url,
+                own_form: numbers.0,
+                provider_id,
+                redirect_url,
+                transaction_id,
+                is_disputed: numbers.1,
+                newest_read: numbers.3,
+                round: numbers.2,
+                fees,
+                round_began,
+            }
         },
     );
     let refund =
@@ -391,7 +404,7 @@ fn leg_view() -> impl Strategy<Value = Box<LegView>> {
         leg_reply().prop_map(LegReplyView::Reply),
         any::<i64>().prop_map(LegReplyView::Cancelled),
         (exchange_answer(), any::<u16>()).prop_map(|(answer, lines)| LegReplyView::Exchange(answer, lines)),
-        refusal().prop_map(|refusal| LegReplyView::NotExchanged(Box::new(refusal)))
+        refusal().prop_map(|refusal| LegReplyView::Refused(Box::new(refusal)))
     ];
     let cancelled = (few(any::<i64>()), any::<(u16, u16)>());
     (booking_id(), order_id(), leg_state, prop::option::of(reply), cancelled).prop_map(
@@ -422,6 +435,7 @@ pub(in crate::tests) fn query() -> impl Strategy<Value = Query> {
         order_id().prop_map(|order| Query::Order { order }),
         (venue(), any::<u64>()).prop_map(|(venue, seq)| Query::OrderNumber { venue, seq }),
         order_id().prop_map(|order| Query::Contact { order }),
+        (venue(), any::<u64>()).prop_map(|(venue, after)| Query::Contacts { venue, after }),
         (venue(), time(), any::<u32>()).prop_map(|(venue, until, limit)| Query::Tasks { venue, until, limit }),
         (venue(), few(time())).prop_map(|(venue, midnights)| Query::Payments { venue, midnights }),
     ]
@@ -429,19 +443,21 @@ pub(in crate::tests) fn query() -> impl Strategy<Value = Query> {
 
 pub(in crate::tests) fn answer() -> impl Strategy<Value = Answer> {
     let due = (venue(), task(), time()).prop_map(|(venue, task, due)| DueTask { venue, task, due });
-    let day = any::<(u64, u64, [i64; 4])>().prop_map(
-        |(payments, refunds, [captured, refunded, undelivered, owed_by_venues])| DayOfPayments {
+    let day = any::<(u64, u64, [i64; 5])>().prop_map(
+        |(payments, refunds, [captured, refunded, undelivered, fees, owed_by_venues])| DayOfPayments {
             payments,
             captured,
             refunds,
             refunded,
             undelivered,
+            fees,
             owed_by_venues,
         },
     );
     prop_oneof![
         order_view().prop_map(Answer::Order),
         prop::option::of(contact()).prop_map(Answer::Contact),
+        few((any::<u64>(), contact())).prop_map(Answer::Contacts),
         few(due).prop_map(Answer::Tasks),
         (text(), few(day), time()).prop_map(|(currency, days, time)| Answer::Payments { currency, days, time }),
     ]

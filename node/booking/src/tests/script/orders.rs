@@ -184,6 +184,7 @@ impl World {
                     transaction_id: Some(format!("pi_{payment}")),
                     is_disputed: words.contains(&"disputed"),
                     news_count: u32::MAX,
+                    fees: Vec::new(),
                 }
             }
             "declined" => Report::CaptureDeclined { payment: index(0) },

@@ -171,8 +171,8 @@ pub(super) fn show_leg(output: &mut String, view: &LegView) {
             write!(output, "not exchanged, because it costs {due} more: ").unwrap();
         }
         Some(LegReplyView::Exchange(ExchangeAnswer::Refused, _)) => write!(output, "not exchanged: ").unwrap(),
-        Some(LegReplyView::NotExchanged(refusal)) => {
-            write!(output, "not exchanged, {}: {}: ", refusal.code.as_str(), refusal.detail).unwrap();
+        Some(LegReplyView::Refused(refusal)) => {
+            write!(output, "refused, {}: {}: ", refusal.code.as_str(), refusal.detail).unwrap();
         }
         _ => {}
     }

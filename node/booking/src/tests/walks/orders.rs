@@ -19,7 +19,6 @@ use crate::orders::{
 use crate::outcome::{BookingView, Outcome};
 use crate::queries;
 use crate::query::{Answer, MAX_TASKS, Query};
-use crate::tests::audit::bookings;
 use crate::time::Timestamp;
 
 /// Orders, and the world around them.
@@ -298,6 +297,7 @@ impl Walk {
             transaction_id: None,
             is_disputed: false,
             news_count: u32::MAX,
+            fees: Vec::new(),
         };
         self.report(id, read);
     }
@@ -384,14 +384,7 @@ impl Walk {
                     self.report(view.order, step.report(view.leg, reply));
                 }
             }
-            (OrderCommand::Leg { booking, step }, Outcome::Refused(refusal)) => {
-                let LegStep::Cancel { cancellation, .. } = step else {
-                    panic!("{step:?} was refused: {refusal:?}")
-                };
-                let cancellation = *cancellation;
-                let order = self.order_of(*booking);
-                self.report(order, Report::CancellationRefused { cancellation });
-            }
+            (OrderCommand::Leg { step, .. }, Outcome::Refused(refusal)) => panic!("{step:?} was refused: {refusal:?}"),
             (OrderCommand::Claim { .. }, Outcome::Order(view)) => {
                 for step in view.order.instructions() {
                     self.follow(view.id, &view.order, step);
@@ -481,12 +474,5 @@ impl Walk {
             };
             self.send(booking.venue, OrderCommand::Leg { booking, step });
         }
-    }
-
-    fn order_of(&self, booking: BookingId) -> OrderId {
-        let found = bookings(&self.first.rows)
-            .into_iter()
-            .find(|(venue, seq, _)| (*venue, *seq) == (booking.venue.0, booking.seq));
-        found.and_then(|(.., booking)| booking.order).unwrap().order
     }
 }

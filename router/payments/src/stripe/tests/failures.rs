@@ -42,6 +42,7 @@ async fn after(line: &'static str, status: u16, header: Option<(&'static str, &s
                 payment: payment_ref(Some("pi_3M")),
                 amount: eur(3_800),
                 lines: Vec::new(),
+                known_marks: Vec::new(),
             };
             stripe.refund(&refund, attempt(0)).await.unwrap_err()
         }

@@ -161,7 +161,10 @@ async fn a_capture_with_a_known_payment_intent_is_one_request() {
     let (stripe, canned) = stripe([ok(CAPTURE, intent("succeeded"))]);
     let payment = stripe.capture(&payment_ref(Some("pi_3M")), attempt(0)).await.unwrap();
     assert_eq!(payment.state, PaymentState::Captured);
-    assert_eq!(canned.form(0), "amount_to_capture=3800");
+    assert_eq!(
+        canned.form(0),
+        "amount_to_capture=3800\nexpand[0]=latest_charge.balance_transaction"
+    );
 }
 
 /// Stripe keeps keys for at least 24 hours, and this client relies on 20. Once Stripe has forgotten the key, it would

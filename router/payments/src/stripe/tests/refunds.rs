@@ -14,6 +14,7 @@ fn new_refund(lines: &[&str]) -> NewRefund {
         payment: payment_ref(Some("pi_3M")),
         amount: eur(1_900),
         lines: lines.iter().map(|line| (*line).to_owned()).collect(),
+        known_marks: Vec::new(),
     }
 }
 
@@ -26,13 +27,13 @@ fn mark(refund: &NewRefund) -> String {
     instruction.mark()
 }
 
-fn refund(id: &str, status: &str, mark: &str, round: u32) -> Value {
+fn refund(id: &str, status: &str, mark: &str) -> Value {
     json!({
         "id": id,
         "object": "refund",
         "amount": 1900,
         "currency": "eur",
-        "metadata": { "rotunda_refund": mark, "rotunda_round": round.to_string() },
+        "metadata": { "rotunda_refund": mark },
         "payment_intent": "pi_3M",
         "status": status
     })
@@ -41,7 +42,7 @@ fn refund(id: &str, status: &str, mark: &str, round: u32) -> Value {
 #[tokio::test]
 async fn a_repeated_refund_is_sent_with_the_same_mark_and_key() {
     let wanted = new_refund(&["tides/0"]);
-    let answer = refund("re_1", "pending", &mark(&wanted), 0);
+    let answer = refund("re_1", "pending", &mark(&wanted));
     let none = || ok(REFUNDS, list(&[], false));
     let (stripe, canned) = stripe([none(), lost(REFUND), none(), ok(REFUND, answer)]);
     assert!(matches!(
@@ -65,9 +66,9 @@ async fn a_repeated_refund_is_sent_with_the_same_mark_and_key() {
 #[tokio::test]
 async fn a_refund_that_exists_is_not_made_again() {
     let wanted = new_refund(&["tides/0"]);
-    let other = refund("re_2", "succeeded", &mark(&new_refund(&["tides/1"])), 0);
+    let other = refund("re_2", "succeeded", &mark(&new_refund(&["tides/1"])));
     for attempt in [later(0, 21), attempt(1), attempt(0)] {
-        let known = refund("re_1", "succeeded", &mark(&wanted), 0);
+        let known = refund("re_1", "succeeded", &mark(&wanted));
         let (stripe, canned) = stripe([ok(REFUNDS, list(&[other.clone(), known], false))]);
         let found = stripe.refund(&wanted, attempt).await.unwrap();
         assert_eq!(found.provider_id, "re_1");
@@ -76,30 +77,19 @@ async fn a_refund_that_exists_is_not_made_again() {
 }
 
 #[tokio::test]
-async fn a_refund_that_failed_is_made_again_in_the_next_round_only() {
+async fn a_refund_that_failed_is_not_made_again_in_the_next_round() {
     let wanted = new_refund(&["tides/0"]);
-    let old = refund("re_1", "failed", &mark(&wanted), 0);
-    let exchanges = [
-        ok(REFUNDS, list(std::slice::from_ref(&old), false)),
-        ok(REFUND, refund("re_2", "pending", &mark(&wanted), 1)),
-        ok(REFUNDS, list(&[old], false)),
-    ];
-    let (stripe, _) = stripe(exchanges);
-    assert_eq!(stripe.refund(&wanted, attempt(1)).await.unwrap().provider_id, "re_2");
-    let same_round = stripe.refund(&wanted, later(0, 21)).await.unwrap();
-    assert_eq!(
-        (same_round.provider_id.as_str(), same_round.state),
-        ("re_1", RefundState::Failed)
-    );
+    let failed = refund("re_1", "failed", &mark(&wanted));
+    let (stripe, _) = stripe([ok(REFUNDS, list(&[failed], false))]);
+    let found = stripe.refund(&wanted, attempt(1)).await.unwrap();
+    assert_eq!((found.provider_id.as_str(), found.state), ("re_1", RefundState::Failed));
 }
 
 #[tokio::test]
 async fn lists_are_read_to_their_end() {
     let wanted = new_refund(&[]);
-    let page: Vec<Value> = (0..100)
-        .map(|n| refund(&format!("re_{n}"), "succeeded", "x", 0))
-        .collect();
-    let known = refund("re_old", "succeeded", &mark(&wanted), 0);
+    let page: Vec<Value> = (0..100).map(|n| refund(&format!("re_{n}"), "succeeded", "x")).collect();
+    let known = refund("re_old", "succeeded", &mark(&wanted));
     let (stripe, canned) = stripe([ok(REFUNDS, list(&page, true)), ok(REFUNDS, list(&[known], false))]);
     assert_eq!(stripe.refund(&wanted, attempt(1)).await.unwrap().provider_id, "re_old");
     assert_eq!(canned.query(1), "payment_intent=pi_3M&limit=100&starting_after=re_99");
@@ -107,7 +97,7 @@ async fn lists_are_read_to_their_end() {
 
 #[tokio::test(start_paused = true)]
 async fn a_list_without_an_end_is_given_up_after_twenty_pages() {
-    let page = || ok(REFUNDS, list(&[refund("re_1", "succeeded", "x", 0)], true));
+    let page = || ok(REFUNDS, list(&[refund("re_1", "succeeded", "x")], true));
     let (stripe, canned) = stripe((0..20).map(|_| page()));
     let error = stripe.refund(&new_refund(&[]), attempt(1)).await.unwrap_err();
     assert!(matches!(error, ProviderError::Refused { .. }), "{error:?}");
@@ -117,7 +107,7 @@ async fn a_list_without_an_end_is_given_up_after_twenty_pages() {
 #[tokio::test]
 async fn a_known_refund_of_another_amount_is_an_error() {
     let wanted = new_refund(&["tides/0"]);
-    let mut known = refund("re_1", "succeeded", &mark(&wanted), 0);
+    let mut known = refund("re_1", "succeeded", &mark(&wanted));
     known["amount"] = json!(1_800);
     let (stripe, _) = stripe([ok(REFUNDS, list(&[known], false))]);
     let error = stripe.refund(&wanted, attempt(1)).await.unwrap_err();
@@ -128,9 +118,9 @@ async fn a_known_refund_of_another_amount_is_an_error() {
 async fn a_captured_payment_is_read_with_refunds_and_disputes() {
     let mut disputed = session("complete", Some("succeeded"));
     disputed["payment_intent"]["latest_charge"]["disputed"] = json!(true);
-    let mut by_hand = refund("re_1", "requires_action", "", 0);
+    let mut by_hand = refund("re_1", "requires_action", "");
     by_hand["metadata"] = json!({});
-    let mut failed = refund("re_2", "failed", "m", 0);
+    let mut failed = refund("re_2", "failed", "m");
     failed["failure_reason"] = json!("expired_or_canceled_card");
     let dispute = |id: &str, status: &str, refundable: bool| {
         json!({ "id": id, "object": "dispute", "amount": 3800, "currency": "eur", "status": status,

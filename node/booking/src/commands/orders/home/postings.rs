@@ -6,7 +6,7 @@ use crate::ledger::{self, Account, Reason, Transfer};
 use crate::orders::{PaymentState, Refund, RefundState};
 
 impl Change<'_, '_> {
-    /// Posts payments that were captured, and refunds, since the stored state.
+    /// Posts payments that were captured, refunds and fees since the stored state.
     pub(super) fn post_money(&mut self) -> Result<(), CommandError> {
         let (before, after) = (self.before.state.clone(), self.record.state.clone());
         for (index, payment) in after.payments.iter().enumerate() {
@@ -31,6 +31,14 @@ impl Change<'_, '_> {
             } else if is_paid(refund) && !was_paid {
                 self.post(Reason::Refund, Account::Clearing, Account::Provider, refund.amount)?;
             }
+        }
+        let mut fees = Vec::new();
+        for (index, payment) in self.record.payments.iter().enumerate() {
+            let posted = self.before.payments.get(index).map_or(0, |known| known.fees.len());
+            fees.extend(payment.fees.iter().skip(posted).map(|fee| fee.amount));
+        }
+        for fee in fees {
+            self.post(Reason::Fee, Account::Fees, Account::Provider, fee)?;
         }
         Ok(())
     }

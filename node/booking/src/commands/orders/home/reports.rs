@@ -1,11 +1,16 @@
-//! Applies a [`Report`] to an order: stores its data, such as the provider's ids, and passes its [`Event`] to the order's
-//! state machine.
+//! Applies a [`Report`] to an order: stores its data, such as the provider's ids, and passes its [`Event`] to the
+//! order's state machine.
 
 use super::{Change, MAX_TEXT};
 use crate::inventory::CommandError;
 use crate::orders::{
-    Event, ExchangeAnswer, ExchangeRecord, ExchangeState, NewPayment, PaymentRecord, PaymentState, RefundAnswer, Report,
+    Event, ExchangeAnswer, ExchangeRecord, ExchangeState, Fee, NewPayment, PaymentRecord, PaymentState, RefundAnswer,
+    Report,
 };
+
+/// Maximum number of fees of one payment, which keeps the order's row small. Further ones are not posted, and
+/// `rotunda payments reconcile` lists them.
+const MAX_FEES: usize = 64;
 
 impl Change<'_, '_> {
     pub(super) fn apply(&mut self, report: &Report, by_staff: bool) {
@@ -46,6 +51,7 @@ impl Change<'_, '_> {
                     newest_read: 0,
                     round: 0,
                     round_began: now,
+                    fees: Vec::new(),
                 });
                 let exchange = record.state.unpaid_exchange();
                 Event::PaymentRequested {
@@ -97,10 +103,12 @@ impl Change<'_, '_> {
                 transaction_id,
                 is_disputed,
                 news_count,
+                fees,
             } => {
                 let Some(known) = record.payments.get_mut(usize::from(*payment)) else {
                     return;
                 };
+                fees.iter().for_each(|fee| add_fee(known, fee));
                 if transaction_id.is_some() {
                     known.transaction_id.clone_from(transaction_id);
                 }
@@ -117,6 +125,12 @@ impl Change<'_, '_> {
                     state: *state,
                     amount: *amount,
                 }
+            }
+            Report::FeeCharged { payment, fee } => {
+                if let Some(known) = record.payments.get_mut(usize::from(*payment)) {
+                    add_fee(known, fee);
+                }
+                return;
             }
             Report::PaymentRoundEnded { payment, round } => {
                 if let Some(known) = record.payments.get_mut(usize::from(*payment))
@@ -209,7 +223,8 @@ impl Change<'_, '_> {
         record.state.apply(event);
     }
 
-    /// Stores the new places of an exchange that was requested just now, and forgets those of exchanges that have ended.
+    /// Stores the new places of an exchange that was requested just now, and forgets those of exchanges that have
+    /// ended.
     pub(super) fn record_exchange(&mut self, report: &Report, nonce: u64) -> Result<(), CommandError> {
         let record = &mut self.record;
         if record.exchanges.len() < record.state.exchanges.len()
@@ -230,5 +245,13 @@ impl Change<'_, '_> {
             }
         }
         Ok(())
+    }
+}
+
+fn add_fee(payment: &mut PaymentRecord, fee: &Fee) {
+    let is_new = payment.fees.iter().all(|known| known.line != fee.line);
+    // The ledger also posts the negated amount, which the smallest integer does not have.
+    if is_new && payment.fees.len() < MAX_FEES && fee.amount != i64::MIN {
+        payment.fees.push(fee.clone());
     }
 }
