@@ -15,7 +15,8 @@ use rotunda_booking::orders::{OrderId, OrderView};
 use rotunda_payments::Worker;
 use rotunda_payments::worker::{ClusterError, Driven, Reads};
 
-type Turn = Arc<tokio::sync::Mutex<()>>;
+/// The lock of an order, with the state that the previous request has reached.
+type Turn = Arc<tokio::sync::Mutex<Option<OrderView>>>;
 
 /// See the module. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -45,23 +46,30 @@ impl OrderWorker {
         let driving = tokio::spawn(async move {
             let id = order.id;
             let turn = Arc::clone(this.turns.lock().entry(id).or_default());
-            let (order, lock) = match turn.try_lock() {
+            let (order, mut lock) = match turn.try_lock() {
                 Ok(lock) => (Ok(order), lock),
                 Err(_) => {
-                    let lock = turn.lock().await;
-                    (this.worker.order(id).await, lock)
+                    let mut lock = turn.lock().await;
+                    // Only a later log time proves that the previous request has seen this request's change.
+                    match lock.take().filter(|reached| reached.time > order.time) {
+                        Some(reached) => (Ok(reached), lock),
+                        None => (this.worker.order(id).await, lock),
+                    }
                 }
             };
             let driven = match order {
                 Ok(order) => this.worker.drive(order, reads).await,
                 Err(error) => Err(error),
             };
+            *lock = driven.as_ref().ok().map(|driven| driven.order.clone());
             drop(lock);
             let mut turns = this.turns.lock();
             // Two references, that of the table and that of this task, mean that no other request waits.
             if Arc::strong_count(&turn) == 2 {
                 turns.remove(&id);
             }
+            // While the table is locked: otherwise two tasks that end together could each leave the entry to the other.
+            drop(turn);
             driven
         });
         driving

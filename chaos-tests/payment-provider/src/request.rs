@@ -44,7 +44,12 @@ pub struct Answer {
 impl Answer {
     /// A JSON response.
     pub(crate) fn json(status: u16, body: &Value) -> Self {
-        Self::text(status, "application/json", body.to_string())
+        // Much quicker than `to_string`, which goes through a formatter. Serialising a `Value` cannot fail.
+        Self::text(
+            status,
+            "application/json",
+            serde_json::to_string(body).unwrap_or_default(),
+        )
     }
 
     pub(crate) fn text(status: u16, content_type: &str, body: String) -> Self {

@@ -14,7 +14,7 @@ use crate::Webhook;
 use crate::server::Shared;
 
 /// Maximum number of concurrent deliveries. Further webhooks wait in the provider's state.
-const SENDING: usize = 32;
+const SENDING: usize = 256;
 
 /// Deadline of an attempt.
 const TIMEOUT: Duration = Duration::from_secs(10);

@@ -94,7 +94,6 @@ impl Plan {
             transport,
             clients: match transport {
                 Transport::Http if workload == Workload::Onsale => 8_192,
-                Transport::Http if workload == Workload::Paid => 128,
                 Transport::Http if workload == Workload::PaidOpening => 5_000,
                 Transport::Http => 256,
                 Transport::Grpc | Transport::Stream => 2_048,

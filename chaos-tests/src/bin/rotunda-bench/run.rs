@@ -20,7 +20,7 @@ pub(crate) struct RunArguments {
     /// How the clients send requests.
     #[arg(long, value_enum, default_value_t = Transport::Http)]
     door: Transport,
-    /// Concurrent clients [default: 256 by HTTP, but 8192 for `onsale`; 2048 by gRPC].
+    /// Concurrent clients [default: 256 by HTTP, but 8192 for `onsale` and 5000 for `paid-opening`; 2048 by gRPC].
     #[arg(long, value_name = "N")]
     clients: Option<usize>,
     /// gRPC streams to each node, which the clients share [default: 4].
