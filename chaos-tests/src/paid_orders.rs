@@ -1,20 +1,28 @@
 //! Buyers who pay online, and the comparison of money and tickets afterwards.
 //!
 //! A [`Buyer`] places an order, pays at the fake provider and fetches the tickets. It repeats each request until its
-//! outcome is known, as a good shop does. [`Books`] then compares three independent records to the cent: the provider's
+//! outcome is known, as a good shop does. A [`Crowd`] of them buys while faults are injected.
+//! [`Books`] then compares three independent records to the cent: the provider's
 //! book, the museums' ledgers, and the tickets.
 
 mod books;
+mod crowd;
 
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-pub use self::books::{Books, BooksReport};
+pub use self::books::{Books, BooksReport, SETTLE_TIMEOUT};
+pub use self::crowd::Crowd;
 use crate::payment_provider::{Attempt, PaymentPage};
 use crate::visitor::{Answer, Request, Visitor};
 use crate::wait;
+
+/// The combined ticket of the sample network that buyers order.
+pub const PASS: &str = "lisbon-pass";
+/// The museums of the pass. The shard of the first one stores the orders.
+pub const VENUES: [&str; 2] = ["lisbon-tides", "lisbon-azulejo"];
 
 /// First and longest pause before a request is repeated. Each pause is twice as long as the one before. They are short,
 /// like those of a shop whose buyer waits for the tickets.
@@ -85,14 +93,25 @@ impl Buyer {
     /// # Panics
     /// If it is refused, or there is no final answer in time.
     pub async fn begin_payment(&self, order: &mut PlacedOrder) -> String {
+        let page = self.try_to_begin_payment(order).await;
+        page.unwrap_or_else(|refusal| panic!("{}", refusal.json()))
+    }
+
+    /// Like [`Buyer::begin_payment`].
+    ///
+    /// # Errors
+    /// The refusal.
+    pub async fn try_to_begin_payment(&self, order: &mut PlacedOrder) -> Result<String, Answer> {
         let body = json!({ "return_url": "http://127.0.0.1/thanks" });
         let answer = self
             .post(&format!("/v1/orders/{}/payments", order.id), Some(body))
             .await;
-        assert_eq!(answer.status, 201, "{}", answer.json());
+        if answer.status != 201 {
+            return Err(answer);
+        }
         let page = text(&answer.json(), "redirect_url");
         order.pages.push(page.clone());
-        page
+        Ok(page)
     }
 
     /// Begins a payment and pays with a card that works.

@@ -52,11 +52,12 @@ pub enum Scenario {
     ClockJump,
     RouterKilled,
     RetryStorm,
+    PaidOrders,
     Random,
 }
 
 /// All scenarios.
-pub const ALL: [Scenario; 20] = [
+pub const ALL: [Scenario; 21] = [
     Scenario::LeaderKilled,
     Scenario::AllKilled,
     Scenario::RollingRestart,
@@ -76,6 +77,7 @@ pub const ALL: [Scenario; 20] = [
     Scenario::ClockJump,
     Scenario::RouterKilled,
     Scenario::RetryStorm,
+    Scenario::PaidOrders,
     Scenario::Random,
 ];
 
@@ -103,6 +105,7 @@ impl Scenario {
             Scenario::ClockJump => "clock-jump",
             Scenario::RouterKilled => "router-killed",
             Scenario::RetryStorm => "retry-storm",
+            Scenario::PaidOrders => "paid-orders",
             Scenario::Random => "random",
         }
     }
@@ -148,6 +151,7 @@ impl Scenario {
             Scenario::RetryStorm => {
                 "send each request twelve times at once, and far too many from one caller, while the leader is killed"
             }
+            Scenario::PaidOrders => "buyers pay while the provider fails; kill leaders, the router and the provider",
             Scenario::Random => "inject random, overlapping faults of every kind except damage, for --for minutes",
         }
     }

@@ -14,20 +14,15 @@ use super::process_usage::CpuMeter;
 use super::run::{self, Outcome, Plan, Transport};
 use super::samples::{RequestKind, RequestResult, Samples};
 use super::workload::Workload;
-use crate::paid_orders::{Books, Buyer, PlacedOrder, bundle_slots};
-use crate::payment_provider::{Attempt, PaymentProvider};
+use crate::paid_orders::{Books, Buyer, PASS, PlacedOrder, VENUES, bundle_slots};
+use crate::payment_provider::{Attempt, PaymentProvider, UNLIMITED};
 use crate::traffic::day;
 use crate::visitor::{Answer, Request, Visitor};
 
-const BUNDLE: &str = "lisbon-pass";
-/// The museums of the bundle.
-const VENUES: [&str; 2] = ["lisbon-tides", "lisbon-azulejo"];
-/// Slots of each museum that buyers choose from.
-const SLOTS: usize = 100;
-/// Stripe's limit of requests per second to each endpoint. It applies to `paid-opening`.
+/// Slots of each museum that buyers choose from: enough not to sell out during a run.
+const SLOTS: usize = 1_000;
+/// The provider's limit of requests a second in `paid-opening`, to all endpoints together: that of Stripe's sandbox.
 const LIMITED: u32 = 25;
-/// More requests a second than any run sends.
-const UNLIMITED: u32 = 100_000;
 /// How long buyers of an opening wait for their turn at the provider: as long as their places are held.
 const PATIENCE: Duration = Duration::from_secs(30 * 60);
 
@@ -65,7 +60,7 @@ impl PayingClient {
         note(RequestKind::Look, due, &look);
 
         let since = Instant::now();
-        let mut order = match self.buyer.order(BUNDLE, &slots, 1).await {
+        let mut order = match self.buyer.order(PASS, &slots, 1).await {
             Ok(order) => order,
             Err(refusal) => {
                 note(RequestKind::Order, since, &refusal);
@@ -75,7 +70,14 @@ impl PayingClient {
         samples.lock().note(RequestKind::Order, RequestResult::Done, since);
 
         let since = Instant::now();
-        let page = self.buyer.begin_payment(&mut order).await;
+        let page = match self.buyer.try_to_begin_payment(&mut order).await {
+            Ok(page) => page,
+            Err(refusal) => {
+                note(RequestKind::Payment, since, &refusal);
+                self.orders.push(order);
+                return Err(refusal);
+            }
+        };
         samples.lock().note(RequestKind::Payment, RequestResult::Done, since);
         let attempt = self.provider.pay(&page, "ok").await;
         assert_eq!(attempt, Attempt::Paid, "{page}");
@@ -121,14 +123,11 @@ pub(super) async fn run(plan: &Plan) -> Result<Outcome, BenchError> {
     let cluster = &mut testbed.cluster;
     let limit = limit.to_string();
     provider
-        .start(
-            &cluster.http_url(),
-            &["--requests-per-second-and-endpoint", limit.as_str()],
-        )
+        .start(&cluster.http_url(), &["--requests-per-second", limit.as_str()])
         .await;
 
     let visitor = Visitor::new(&cluster.http_url());
-    let slots: Arc<[_]> = bundle_slots(&visitor, BUNDLE, (&day(2), &day(9)), SLOTS).await.into();
+    let slots: Arc<[_]> = bundle_slots(&visitor, PASS, (&day(2), &day(60)), SLOTS).await.into();
     let mut random = fastrand::Rng::with_seed(plan.seed);
     let clients = (0..plan.clients).map(|number| {
         // Each buyer has an address of their own, and so a quota of their own. All share the connections.

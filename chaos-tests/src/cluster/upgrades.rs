@@ -19,7 +19,16 @@ impl Cluster {
     /// # Panics
     /// If it does not become ready.
     pub async fn add_router(&mut self) -> String {
+        self.add_router_with("").await
+    }
+
+    /// Like [`Cluster::add_router`], with further flags.
+    ///
+    /// # Panics
+    /// If the router does not become ready.
+    pub async fn add_router_with(&mut self, flags: &str) -> String {
         let mut spec = self.router.spec().clone();
+        spec.arguments.extend(flags.split_whitespace().map(str::to_owned));
         let address = ports::free();
         for (flag, address) in [("--http", address), ("--admin", ports::free())] {
             let position = spec.arguments.iter().position(|argument| argument == flag);

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use super::fault::Fault;
 use super::nemesis::Nemesis;
 use crate::history::Recorder;
+use crate::paid_orders::Crowd;
 use crate::traffic::Offer;
 use crate::wait::{self, TIMEOUT};
 
@@ -14,6 +15,8 @@ use crate::wait::{self, TIMEOUT};
 pub(super) struct ScenarioContext {
     pub(super) nemesis: Nemesis,
     pub(super) recorder: Recorder,
+    /// The buyers of the scenario `paid-orders`.
+    pub(super) buyers: Option<Crowd>,
     /// The slot that two of five holds are for. Its venue is the hot venue.
     pub(super) hot: Offer,
     /// Shard of the hot venue.
@@ -33,6 +36,7 @@ impl ScenarioContext {
         ScenarioContext {
             nemesis,
             recorder,
+            buyers: None,
             hot,
             shard,
             cycle: 0,
@@ -86,6 +90,15 @@ impl ScenarioContext {
             },
         )
         .await
+    }
+
+    /// Waits until buyers have finished `more` further orders.
+    pub(super) async fn wait_for_orders(&self, more: usize) -> Result<(), String> {
+        self.buyers
+            .as_ref()
+            .ok_or("the run has no buyers")?
+            .until_more_orders(more)
+            .await
     }
 
     /// Lets the current faults last for a while.

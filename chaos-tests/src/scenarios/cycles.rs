@@ -47,6 +47,7 @@ pub(super) async fn run(scenario: Scenario, context: &mut ScenarioContext) -> Cy
         Scenario::ClockJump => clock_jump(context).await,
         Scenario::RouterKilled => router_killed(context).await,
         Scenario::RetryStorm => retry_storm(context).await,
+        Scenario::PaidOrders => paid_orders(context).await,
         Scenario::Random => Err("the scenario `random` has no cycle".to_owned()),
     }
 }
@@ -388,4 +389,27 @@ async fn retry_storm(context: &mut ScenarioContext) -> Cycle {
     context.end(kill).await?;
     context.end(storm).await?;
     context.wait_until_caught_up(leader).await
+}
+
+async fn paid_orders(context: &mut ScenarioContext) -> Cycle {
+    /// Orders between two faults. Each needs three requests to the provider, so some of them meet each of its faults.
+    const ORDERS: usize = 40;
+    let flaky = context.begin(Fault::FlakyProvider).await?;
+    context.wait_for_orders(ORDERS).await?;
+    context.nemesis.mark_effective(flaky);
+    // Each node in turn, so that the leaders of both museums of an order are among them.
+    for node in context.nemesis.cluster.nodes() {
+        let kill = context.begin(Fault::Kill(node)).await?;
+        context.wait_for_next_booking().await?;
+        context.wait_for_orders(ORDERS).await?;
+        context.end(kill).await?;
+        context.wait_until_caught_up(node).await?;
+    }
+    for fault in [Fault::KillRouter, Fault::KillProvider] {
+        let kill = context.begin(fault).await?;
+        context.keep_for(Duration::from_millis(500)).await;
+        context.end(kill).await?;
+        context.wait_for_orders(ORDERS).await?;
+    }
+    context.end(flaky).await
 }

@@ -21,6 +21,11 @@ pub enum Fault {
     Pause(u32),
     /// Kills the router. It is started again when the fault ends.
     KillRouter,
+    /// Kills the fake payment provider. It is started again with its state when the fault ends.
+    KillProvider,
+    /// Lets the payment provider answer late, lose responses, and fail before or after the effect. Its webhooks arrive
+    /// late, twice or never.
+    FlakyProvider,
     /// Cuts the links between two groups of hosts.
     Partition(Vec<Host>, Vec<Host>),
     /// Cuts the link between two nodes; the others still reach both.
@@ -64,6 +69,8 @@ impl Fault {
             Fault::Restart(_) => "restart",
             Fault::Pause(_) => FaultKind::Pause.name(),
             Fault::KillRouter => "kill-router",
+            Fault::KillProvider => "kill-provider",
+            Fault::FlakyProvider => "flaky-provider",
             Fault::Partition(..) => FaultKind::Partition.name(),
             Fault::Bridge(..) => FaultKind::Bridge.name(),
             Fault::OneWayOut(_) => FaultKind::OneWayOut.name(),
@@ -108,6 +115,7 @@ impl Fault {
         match self {
             Fault::KillAll => "all nodes".to_owned(),
             Fault::KillRouter => "router".to_owned(),
+            Fault::KillProvider | Fault::FlakyProvider => "payment provider".to_owned(),
             Fault::RetryStorm => "visitors".to_owned(),
             Fault::Flaky(percent) => format!("all links, {percent} %"),
             Fault::Partition(one, other) => format!("{} | {}", list(one), list(other)),

@@ -18,6 +18,7 @@ use crate::history::lines::{self, Line, Phase};
 use crate::lab::capabilities::Capabilities;
 use crate::lab::network::{Host, Rule};
 use crate::lab::proxy::{LinkFault, Proxy};
+use crate::payment_provider::PaymentProvider;
 use crate::process::describe;
 
 /// Free bytes on a full disk: too few for the log to write an entry.
@@ -41,6 +42,8 @@ pub struct FaultCounts {
 pub struct Nemesis {
     /// The cluster.
     pub cluster: Cluster,
+    /// The payment provider, if the run has buyers who pay.
+    pub provider: Option<PaymentProvider>,
     capabilities: Capabilities,
     history_file: HistoryFile,
     recorder: Recorder,
@@ -87,6 +90,7 @@ impl Nemesis {
     ) -> Self {
         Nemesis {
             cluster,
+            provider: None,
             capabilities,
             history_file,
             recorder,
@@ -181,6 +185,11 @@ impl Nemesis {
                 self.router_down.insert(id);
                 active.effective = true;
             }
+            Fault::KillProvider => {
+                self.provider()?.kill();
+                active.effective = true;
+            }
+            Fault::FlakyProvider => self.provider()?.page().make_flaky().await,
             Fault::PowerLoss(nodes) => {
                 for node in nodes {
                     self.down.entry(*node).or_default().insert(id);
@@ -246,6 +255,10 @@ impl Nemesis {
         };
         network.apply(id, vec![rule])?;
         Ok(proxy)
+    }
+
+    fn provider(&mut self) -> Result<&mut PaymentProvider, &'static str> {
+        self.provider.as_mut().ok_or("the run has no payment provider")
     }
 
     /// Kills a node and keeps it down until the fault `id` ends.
@@ -315,6 +328,8 @@ impl Nemesis {
     /// Undoes what a fault has done.
     async fn repair(&mut self, id: u64, active: &mut Active) -> Result<(), String> {
         match &active.fault {
+            Fault::KillProvider => self.provider()?.start_again().await,
+            Fault::FlakyProvider => self.provider()?.page().set_faults(serde_json::json!([])).await,
             Fault::Pause(node) => self.resume_node(*node),
             Fault::KillRouter => {
                 self.router_down.remove(&id);

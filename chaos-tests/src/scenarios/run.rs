@@ -13,6 +13,8 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use jiff::Timestamp;
+use rotunda_booking::query::{Answer, Query};
+use rotunda_booking::time::Timestamp as LogTime;
 use rotunda_protocol::client::ClusterClient;
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
@@ -25,14 +27,17 @@ use super::{Scenario, cycles, heal, random};
 use crate::audit::{self, LogCollector};
 use crate::cluster::{Cluster, MERIDIAN, TIMING};
 use crate::history::Recorder;
-use crate::history::lines::{Header, VERSION};
+use crate::history::lines::{BookedPayment, Header, Line, VERSION};
 use crate::history::reader::SavedHistory;
 use crate::history::visitors::Venues;
 use crate::invariants::{self, Verdict, is_sound};
 use crate::lab::capabilities::{Capabilities, Capability};
+use crate::paid_orders::{Buyer, Crowd, SETTLE_TIMEOUT};
+use crate::payment_provider::{PaymentProvider, UNLIMITED};
 use crate::report::html;
 use crate::traffic::{self, Behaviour, Offer, Traffic, day};
 use crate::visitor::Visitor;
+use crate::wait;
 
 /// The hot venue: at least two of five holds are for its slots.
 const HOT_VENUE: &str = "lisbon-tides";
@@ -191,7 +196,8 @@ impl Observations {
 
 async fn run_cluster(plan: &Plan, capabilities: &Capabilities, history_file: &HistoryFile) -> Observations {
     let mut observations = Observations::default();
-    let mut cluster = start_cluster(plan, capabilities).await;
+    let provider = (plan.scenario == Scenario::PaidOrders).then(|| PaymentProvider::plan(&plan.folder, UNLIMITED));
+    let mut cluster = start_cluster(plan, capabilities, provider.as_ref()).await;
     let log_collection = (plan.scenario == Scenario::DamagedSnapshot).then(|| collect_logs(cluster.client().clone()));
     cluster.import(MERIDIAN).await;
     cluster.until_replicas_agree().await;
@@ -217,6 +223,13 @@ async fn run_cluster(plan: &Plan, capabilities: &Capabilities, history_file: &Hi
     // in reverse order, so these two are declared again after `context`.
     let (traffic, saving) = (traffic, saving);
 
+    if let Some(mut provider) = provider {
+        let url = context.nemesis.cluster.http_url();
+        provider.start(&url, &[]).await;
+        let buyer = Buyer::new(Visitor::new(&url), provider.page().clone());
+        context.buyers = Some(Crowd::start(&buyer, plan.visitors, plan.seed).await);
+        context.nemesis.provider = Some(provider);
+    }
     if let Err(stuck) = inject_faults(plan, capabilities, &mut context).await {
         observations.problems.push(stuck);
     }
@@ -229,6 +242,9 @@ async fn run_cluster(plan: &Plan, capabilities: &Capabilities, history_file: &Hi
     }
     if observations.healed.is_some() {
         traffic.stop().await;
+        observations
+            .problems
+            .extend(finish_orders(&mut context, history_file).await.err());
     } else {
         // Without a working cluster, visitors would retry each request for a minute. Do not wait for them.
         drop(traffic);
@@ -257,6 +273,40 @@ async fn run_cluster(plan: &Plan, capabilities: &Capabilities, history_file: &Hi
     observations
 }
 
+/// Waits until the buyers' orders are settled, and adds the payment provider's book to the history.
+async fn finish_orders(context: &mut ScenarioContext, history_file: &HistoryFile) -> Result<(), String> {
+    let (Some(buyers), Some(provider)) = (context.buyers.take(), &context.nemesis.provider) else {
+        return Ok(());
+    };
+    let orders = buyers.stop().await?;
+    context.remarks.push(format!("buyers placed {} orders", orders.len()));
+    let client = context.nemesis.cluster.client();
+    for venue in client.map().venues() {
+        // An order without a task is settled.
+        let tasks = Query::Tasks {
+            venue: venue.number,
+            until: LogTime(i64::MAX - 1),
+            limit: 1,
+        };
+        wait::try_until("all orders to be settled", SETTLE_TIMEOUT, async || {
+            let deadline = tokio::time::Instant::now() + wait::TIMEOUT;
+            match client
+                .query(&tasks, None, deadline)
+                .await
+                .map(|answered| answered.answer)
+            {
+                Ok(Answer::Tasks(tasks)) if tasks.is_empty() => Ok(()),
+                other => Err(format!("{other:?}")),
+            }
+        })
+        .await?;
+    }
+    for payment in BookedPayment::of_book(&provider.page().book_as_json().await?) {
+        history_file.write(&Line::Payment(payment));
+    }
+    Ok(())
+}
+
 async fn inject_faults(plan: &Plan, capabilities: &Capabilities, context: &mut ScenarioContext) -> Result<(), String> {
     // The faults must hit a cluster that sells.
     context.wait_for_holds(50).await?;
@@ -274,7 +324,7 @@ async fn inject_faults(plan: &Plan, capabilities: &Capabilities, context: &mut S
 }
 
 /// Starts nodes and a router, with networks and disks of their own where the machine permits it.
-async fn start_cluster(plan: &Plan, capabilities: &Capabilities) -> Cluster {
+async fn start_cluster(plan: &Plan, capabilities: &Capabilities, provider: Option<&PaymentProvider>) -> Cluster {
     let mut builder = Cluster::builder()
         .nodes(plan.nodes)
         .replication(plan.nodes)
@@ -284,7 +334,10 @@ async fn start_cluster(plan: &Plan, capabilities: &Capabilities) -> Cluster {
         .node_flags("--memory 192MiB")
         // Visitors send made-up client addresses. The router trusts them, so each visitor has a quota of its own.
         .router_flags("--trusted-proxy 127.0.0.0/8 --trusted-proxy 198.18.0.0/15 --rate-limit 60/60s");
-    if capabilities.network.is_ok() {
+    if let Some(provider) = provider {
+        // The provider listens on loopback, which a router in a network namespace cannot reach.
+        builder = builder.router_flags(provider.router_flags());
+    } else if capabilities.network.is_ok() {
         builder = builder.network();
     }
     if capabilities.volumes.is_ok() {

@@ -6,20 +6,17 @@ use std::time::Duration;
 use futures::future::join_all;
 use rotunda_chaos::balancer::Balancer;
 use rotunda_chaos::cluster::{Cluster, MERIDIAN};
-use rotunda_chaos::paid_orders::{Books, Buyer, PlacedOrder, bundle_slots};
-use rotunda_chaos::payment_provider::{Attempt, PaymentProvider};
+use rotunda_chaos::paid_orders::{Books, Buyer, Crowd, PASS, PlacedOrder, VENUES, bundle_slots};
+use rotunda_chaos::payment_provider::{Attempt, PaymentProvider, UNLIMITED};
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::traffic::day;
 use rotunda_chaos::visitor::Visitor;
 use serde_json::json;
 
-const PASS: &str = "lisbon-pass";
-/// The museums of the pass. The shard of the first one stores the orders.
-const VENUES: [&str; 2] = ["lisbon-tides", "lisbon-azulejo"];
+use crate::operator::{rotunda_json, rotunda_stdout};
+
 /// Orders in each part of the test.
 const ORDERS: usize = 12;
-/// Requests a second that routers may send to the provider. The fake one has no limit.
-const REQUESTS_PER_SECOND: u32 = 10_000;
 
 /// A cluster with two routers and a payment provider.
 struct Shop {
@@ -35,7 +32,7 @@ struct Shop {
 impl Shop {
     async fn open() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut provider = PaymentProvider::plan(folder.path(), REQUESTS_PER_SECOND);
+        let mut provider = PaymentProvider::plan(folder.path(), UNLIMITED);
         let mut cluster = Cluster::builder().router_flags(provider.router_flags()).start().await;
         let second = cluster.add_router().await;
         // The second router gets the webhooks, and the first one is killed.
@@ -181,6 +178,17 @@ impl Shop {
         let report = report.unwrap_or_else(|difference| panic!("{difference}"));
         assert_eq!(report.paid_orders + report.unpaid_orders, self.orders.len());
         assert!(report.refunded > 0, "{report}");
+        let statement = rotunda_json(&self.cluster, &["payments", "reconcile"]);
+        let sums = json!([{
+            "venue": VENUES[0], "currency": "EUR", "payments": report.captured, "refunds": -report.refunded,
+            "chargebacks": 0, "fees": -report.fees, "balance": report.captured - report.refunded - report.fees,
+        }]);
+        assert_eq!((&statement["venues"], &statement["repaired"]), (&sums, &json!(0)));
+        let table = rotunda_stdout(&self.cluster, &["payments", "reconcile"]);
+        assert!(
+            table.contains(VENUES[0]) && table.contains("0 repaired, 0 different"),
+            "{table}"
+        );
         print_uncaptured(format!("money and tickets agree: {report}"));
     }
 }
@@ -195,23 +203,28 @@ async fn money_and_tickets_agree_after_a_router_leaders_and_the_provider_failed(
     shop.compare_books().await;
 }
 
-mod nightly {
-    use super::*;
-
-    /// Rounds of some 250 orders each.
-    const ROUNDS: usize = 12;
-    const BUYERS: usize = 50;
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    #[ignore = "make nightly: thousands of paid orders with faults"]
-    async fn money_and_tickets_agree_after_thousands_of_orders() {
-        let mut shop = Shop::open().await;
-        for _ in 0..ROUNDS {
-            shop.change_minds().await;
-            shop.lose_a_router(BUYERS).await;
-            shop.lose_leaders(BUYERS).await;
-            shop.lose_the_provider(BUYERS).await;
-        }
-        shop.compare_books().await;
+/// The buyers never pause, so each kill hits orders between any two of their steps.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "make test-all: thousands of paid orders with faults"]
+async fn money_and_tickets_agree_after_thousands_of_orders() {
+    const BETWEEN_FAULTS: usize = 400;
+    let mut shop = Shop::open().await;
+    let buyers = Crowd::start(&shop.buyer, 128, 1).await;
+    for venue in VENUES {
+        buyers.until_more_orders(BETWEEN_FAULTS).await.unwrap();
+        let shard = shop.cluster.shard_of(venue).await;
+        let leader = shop.cluster.leader_of(shard).await;
+        shop.cluster.kill(leader);
+        buyers.until_more_orders(BETWEEN_FAULTS).await.unwrap();
+        shop.cluster.start_node(leader);
+        shop.cluster.kill_router();
+        shop.cluster.start_router();
+        shop.provider.page().make_flaky().await;
+        buyers.until_more_orders(BETWEEN_FAULTS).await.unwrap();
+        shop.provider.kill();
+        shop.provider.start_again().await;
+        shop.cluster.until_caught_up(leader).await;
     }
+    shop.orders = buyers.stop().await.unwrap();
+    shop.compare_books().await;
 }

@@ -15,6 +15,8 @@ use rotunda_chaos::balancer::Balancer;
 use rotunda_chaos::binaries::{self, FIRST_RELEASE};
 use rotunda_chaos::cluster::{Builder, Cluster, MERIDIAN, http, lock_machine};
 use rotunda_chaos::history::Recorder;
+use rotunda_chaos::paid_orders::{Buyer, Crowd};
+use rotunda_chaos::payment_provider::{PaymentProvider, UNLIMITED};
 use rotunda_chaos::ports;
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::traffic::{self, Behaviour, Offer, Traffic};
@@ -295,12 +297,19 @@ async fn the_cluster_version_is_raised_with_both_releases_running() {
     cluster.until_replicas_agree().await;
     Audit::run(&mut cluster, &history).await.assert_sound();
 
-    // Orders need the newest cluster version. A node that restarts reads them from its log and its rows.
-    let (status, order) = place_order(&router_url, &offers[0]).await;
-    assert_eq!(status, 201, "{order:#}");
+    // Orders need the newest cluster version, and bundles another import. A node that restarts reads the new entries
+    // from its log and its rows.
+    cluster.import(MERIDIAN).await;
+    let mut provider = PaymentProvider::plan(folder.path(), UNLIMITED);
+    let shop = cluster.add_router_with(provider.router_flags()).await;
+    provider.start(&shop, &[]).await;
+    let buyers = Crowd::start(&Buyer::new(Visitor::new(&shop), provider.page().clone()), BUYERS, 1).await;
+    buyers.until_more_orders(50).await.unwrap();
     cluster.restart_node_from(2, &ours);
     cluster.until_caught_up(2).await;
+    buyers.stop().await.unwrap();
     cluster.until_replicas_agree().await;
+    rotunda_stdout(&cluster, &["ledger", "verify"]);
 }
 
 /// Places an order for one place. Returns the status and the body of the response.

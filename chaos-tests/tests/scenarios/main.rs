@@ -136,3 +136,26 @@ async fn acknowledged_bookings_survive_power_loss_of_every_node() {
     let _guard = LOCK.lock().await;
     run_once(Scenario::PowerLoss, &Capabilities::probe()).await;
 }
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    #[ignore = "make nightly: the invariants of paid orders are checked on a real cluster"]
+    async fn paid_orders_keep_their_invariants() {
+        let _guard = LOCK.lock().await;
+        let outcome = run_once(Scenario::PaidOrders, &Capabilities::probe()).await;
+        let verdicts = outcome.expect("the scenario needs no capability").verdicts;
+        for id in ["I14", "I15", "I16"] {
+            let verdict = verdicts.iter().find(|verdict| verdict.id == id).expect("a verdict");
+            let has_orders = verdict
+                .looked_at
+                .iter()
+                .any(|(name, count)| *name == "orders" && *count >= 200);
+            assert!(
+                has_orders && verdict.not_covered.is_empty() && verdict.undecided.is_empty(),
+                "{verdict:?}"
+            );
+        }
+    }
+}
