@@ -1,10 +1,11 @@
-//! What commands of orders do to places. The legs of an order are bookings, but their commands and replies differ from
-//! those of other bookings: the home of an order (the venue that stores it) pins, confirms and returns its own leg
-//! whenever the order's state demands it. [`LegFollower`] translates these commands into a few kinds of [`LegChange`],
-//! which the invariants about places and tickets apply like any other change.
+//! Tracks how order commands hold, sell and free places. The legs of an order are bookings, but their commands and
+//! replies differ from those of other bookings: the home of an order (the venue that stores it) pins, confirms and
+//! returns its own leg whenever the order's state demands it. [`LegFollower`] translates these commands into a few
+//! kinds of [`LegChange`], which the invariants about places and tickets apply like any other change.
 //!
-//! The changes follow from the states in the replies. The replies lack a leg's lines and tickets; these are read from
-//! the replay of the log, in its state after the whole log entry.
+//! A change is detected by comparing the leg's state in a reply with its last known state. The replies lack a leg's
+//! lines and tickets; these are read from the state built by replaying the log, which already reflects every command of
+//! the current log entry.
 
 use rotunda_booking::command::Operation;
 use rotunda_booking::ids::BookingId;
@@ -203,7 +204,7 @@ impl LegFollower {
                 if !known.exchanged.contains(&exchange.nonce) =>
             {
                 known.exchanged.push(exchange.nonce);
-                // The exchange has returned the leg that held the new places while the buyer paid.
+                // While the buyer paid, a temporary leg held the new places. The exchange has released that hold.
                 if let Some(held) = exchange.held {
                     self.advance(held, Leg::Returned, read, changes);
                 }

@@ -1,10 +1,10 @@
 //! Orders: places at one or several venues that are paid together or not at all.
 //!
 //! An order is stored in the shard of its first venue, its *home*. Each of its bookings is a *leg* and is stored in the
-//! shard of its own venue. No transaction spans two shards, and no entry can call a payment provider. So an order moves
-//! in steps, each recorded in the log before and after its effect: [`Order::instructions`] says what has to be done
-//! next, a worker (a task in a router) does it, and reports the result with an [`Event`]. If the worker dies, another
-//! one gets the same instructions, and every step can be repeated.
+//! shard of its own venue. No transaction spans two shards, and applying a log entry cannot call a payment provider. So
+//! an order moves in steps. The log records first that a step is needed, and later its result: [`Order::instructions`]
+//! says what has to be done next, a worker (a task in a router) does it, and reports the result with an [`Event`]. If
+//! the worker dies, another one gets the same instructions, and every step can be repeated.
 //!
 //! ```text
 //! order    open -> pinning -> capturing -> committed -> done
@@ -13,15 +13,16 @@
 //! leg      held -> pinned -> finished;  held, pinned -> returned
 //! ```
 //!
-//! Money is captured only after all legs are pinned, that is, can no longer expire. `committed` is the only commit
-//! point. While it is unknown whether a payment was captured, the order waits.
+//! Money is captured only after all legs are pinned, that is, can no longer expire. The change to `committed` alone
+//! decides the sale for all legs: before it the order can abort, after it the order cannot. While it is unknown whether
+//! a payment was captured, the order waits.
 //!
 //! An order that is done can exchange its places for others, see `exchange`, and cancel them.
 //!
-//! [`Order`], [`Leg`] and [`Instruction`] are pure and know neither rows nor time. `tests` searches all interleavings
-//! of a small world: lost answers, repeated and late requests, two concurrent payments, cancellations, and a provider
-//! that refuses. The log contains [`OrderCommand`]s with [`Report`]s, the home stores an [`OrderRecord`], and
-//! `commands/orders` applies the commands to it.
+//! [`Order`], [`Leg`] and [`Instruction`] are pure: they access neither storage nor a clock. `tests` searches all
+//! interleavings of a small world: lost answers, repeated and late requests, two concurrent payments, cancellations,
+//! and a provider that refuses. The log contains [`OrderCommand`]s with [`Report`]s, the home stores an
+//! [`OrderRecord`], and `commands/orders` applies the commands to it.
 
 mod command;
 mod event;

@@ -1,6 +1,6 @@
-//! The outbox: the events of each venue, in order. The entry that makes a change also writes its event, so neither
-//! exists without the other. An event contains only its kind and ids; readers look up the rest. The events of one venue
-//! in one entry share a row.
+//! The outbox: the events of each venue, in order. The Raft log entry that makes a change also writes its event, so
+//! neither exists without the other. An event contains only its kind and ids; readers look up the rest. The events of
+//! one venue in one entry share a row.
 
 use std::ops::ControlFlow;
 
@@ -114,8 +114,8 @@ pub(crate) fn emit_slot_event(transaction: &mut Transaction<'_>, id: SlotId) {
     emit(transaction, id.venue, Event::SlotChanged(id.product, id.start));
 }
 
-/// Calls `each` for every event, beginning with the row whose first event has number `from`, until it breaks. The
-/// arguments are the event's number, its row with the number of the row's first event, and the event.
+/// Calls `each` for every event, beginning with the row whose first event has number `from`, until `each` returns
+/// `Break`. `each` receives the event's number, the pair (number of the row's first event, row), and the event.
 pub(crate) fn for_each_event(
     rows: &impl ReadRows,
     venue: VenueNo,

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use crate::clock::wall::WallClock;
 use crate::raft::peer::Peers;
 
-/// Maximum offset from the median of a clock that counts as right.
+/// A clock counts as right if it differs from the median of all clocks by at most this much.
 pub const LIMIT: Duration = Duration::from_millis(500);
 
 /// Interval between measurements.
@@ -26,7 +26,8 @@ const FIRST_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_ROUND_TRIP: Duration = Duration::from_millis(200);
 
 /// Measures periodically; never returns. `on_result` is called after each measurement that gives an offset, with
-/// whether the clock is trusted, even if that has not changed: groups that started in the meantime need it too.
+/// whether the clock is trusted, even if that has not changed: Raft groups that started on this node since the previous
+/// call have not received the result yet.
 pub async fn run(peers: Peers, wall: WallClock, on_result: impl Fn(bool) + Send) {
     let mut interval = FIRST_INTERVAL;
     loop {

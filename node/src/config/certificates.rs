@@ -24,7 +24,8 @@ pub(super) fn check(settings: &TlsSettings, cluster: &str, node: u32) -> Result<
         let remedy = if mutual.identity().cluster == expected.cluster {
             format!("give it the one that `rotunda certs add node {node}` makes")
         } else {
-            // The certificate's authority may belong to another live cluster, so do not suggest replacing it.
+            // The certificate names another cluster, which may still use the certificate authority (CA) that signed it.
+            // So suggest creating a separate CA for this cluster, not replacing that one.
             format!(
                 "each cluster has an authority of its own, which `rotunda certs init DIR --cluster {cluster} --nodes N` makes"
             )

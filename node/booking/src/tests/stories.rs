@@ -334,7 +334,8 @@ fn a_row_of_an_unknown_version_is_an_error() {
 #[test]
 fn an_expiry_stops_after_its_limit_of_reminders_and_the_next_one_continues() {
     let mut shard = Shard::new();
-    // One more than an expiry examines, each with its own deadline.
+    // One hold more than a single `Expire` examines (`MAX_REMINDED`), each with its own deadline. A released hold is
+    // examined too, because its reminder (the row that lists it under its deadline) remains.
     let holds = 16_384 + 1;
     for number in 0..holds {
         let held = shard.try_apply(Timestamp(number), hold(&[("adult", 1)])).unwrap();
@@ -368,7 +369,7 @@ fn a_watcher_reports_sold_days_and_the_days_they_overlap() {
     };
     assert_eq!(poll(&shard), [20_000, 20_001, 20_002]);
     assert_eq!(poll(&shard), []);
-    // Both few bookings, which are read singly, and many, which are scanned.
+    // The counts cover both ways in which the watcher reads bookings: a few one by one, many with a range scan.
     for count in [1, 7, 8, 250] {
         for (start, days) in [(NOON, vec![20_000]), (late, vec![20_001, 20_002])] {
             for _ in 0..count {

@@ -1,4 +1,4 @@
-//! Steps of legs: commands to the venues that store them.
+//! Carries out the steps of an order that change a leg (one of its bookings), by sending commands to the leg's venue.
 
 use rotunda_booking::command::HoldRequest;
 use rotunda_booking::ids::{BookingId, CommandKey};
@@ -12,8 +12,8 @@ use sha2::{Digest, Sha256};
 
 use super::{ClusterError, Progress, Worker, unexpected};
 
-/// The secret of the leg that holds the new places of an exchange. A digest, because the secrets of the exchange's
-/// tickets are derived from `nonce` itself.
+/// The secret of the leg that holds the new places of an exchange. It is a hash of `nonce`, so that the leg's id does
+/// not reveal `nonce`, from which the secrets of the exchange's tickets are derived.
 fn hold_secret(nonce: u64) -> u64 {
     let digest = Sha256::new()
         .chain_update(b"rotunda hold of an exchange 1")
@@ -92,8 +92,8 @@ impl Worker {
         })
     }
 
-    /// Returns the places that a museum still holds for an exchange that the buyer has given up. Otherwise they would
-    /// be missing for the next exchange, and be held after a cancellation.
+    /// Releases the places that a venue still holds for an exchange that the buyer has given up. Otherwise they would
+    /// be unavailable to the next exchange, and would stay held after the leg is cancelled.
     async fn return_old_hold(
         &self,
         order: &OrderView,
@@ -117,7 +117,8 @@ impl Worker {
     }
 
     /// Holds the new places of an exchange while the buyer pays the difference in price. If the venue refuses, nothing
-    /// is held. The exchange can succeed nevertheless, because it also frees the old places.
+    /// is held. The exchange can succeed nevertheless, because unlike this hold it frees the old places, which may make
+    /// room for the new ones.
     ///
     /// # Errors
     /// If the cluster does not answer.
@@ -171,8 +172,9 @@ impl Worker {
         }
     }
 
-    /// Does the due task of a leg. Reports to the order what the venue has cancelled by itself. If the leg is still
-    /// pinned, also confirms it, returns it, or drives the order, depending on the order's status.
+    /// Runs a leg's background task once it is due. Reports to the order what the venue has cancelled by itself. If the
+    /// leg is still pinned, also confirms it, releases it, or carries out the order's next steps, depending on whether
+    /// the order is done, aborted or neither.
     pub(super) async fn look_after_leg(&self, leg: &LegView) -> Result<(), ClusterError> {
         let known = usize::from(leg.acknowledged);
         for (number, worth) in (0u16..).zip(&leg.cancelled_by_venue).skip(known) {
