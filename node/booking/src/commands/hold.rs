@@ -55,6 +55,7 @@ impl Problems {
     }
 
     /// Refuses if there are any problems.
+    #[inline]
     fn refuse_if_any(self, code: RefusalCode, detail: &str) -> Result<(), Refusal> {
         if self.0.is_empty() {
             Ok(())
@@ -418,39 +419,48 @@ fn check_sale_open(
     channel: Channel,
     now: Timestamp,
 ) -> Result<(), Refusal> {
-    let problems_where = |wrong: &dyn Fn(&SlotDemand<'_>) -> bool, detail: &str| {
+    let has_begun = |demand: &SlotDemand<'_>| pools::is_past(demand.product, demand.id, &demand.slot, channel, now);
+    let is_not_on_sale = |demand: &SlotDemand<'_>| !pools::is_on_sale(demand.product, now);
+    let is_closed = |demand: &SlotDemand<'_>| demand.slot.is_closed();
+    let is_called_off = |demand: &SlotDemand<'_>| pools::is_called_off(demand.product, demand.id, &demand.slot, now);
+    let refuse = |wrong: &dyn Fn(&SlotDemand<'_>) -> bool, code, of_line: &str, detail: &str| {
         let mut problems = Problems::default();
         for demand in demands.iter().filter(|demand| wrong(demand)) {
             for (number, _) in lines.iter().enumerate().filter(|(_, line)| line.id == demand.id) {
-                problems.add(number, None, detail);
+                problems.add(number, None, of_line);
             }
         }
         problems.0.sort_by_key(|problem| problem.line);
-        problems
+        problems.refuse_if_any(code, detail)
     };
-    problems_where(
-        &|demand| pools::is_past(demand.product, demand.id, &demand.slot, channel, now),
-        "the slot has begun",
-    )
-    .refuse_if_any(RefusalCode::SlotInPast, "the slot has begun; choose a later one")?;
-    problems_where(
-        &|demand| !pools::is_on_sale(demand.product, now),
-        "the sale has not begun",
-    )
-    .refuse_if_any(
-        RefusalCode::NotOnSale,
-        "the product's sale has not begun; see on_sale of the product",
-    )?;
-    problems_where(&|demand| demand.slot.is_closed(), "the slot is closed")
-        .refuse_if_any(RefusalCode::SlotClosed, "the slot is closed; choose another one")?;
-    problems_where(
-        &|demand| pools::is_called_off(demand.product, demand.id, &demand.slot, now),
-        "the tour does not take place",
-    )
-    .refuse_if_any(
-        RefusalCode::SlotClosed,
-        "too few had booked the tour when it was decided; choose another one",
-    )
+    // Nearly every hold passes, so the lists of lines are built only for a refusal.
+    if demands.iter().any(has_begun) {
+        let detail = "the slot has begun; choose a later one";
+        refuse(&has_begun, RefusalCode::SlotInPast, "the slot has begun", detail)?;
+    }
+    if demands.iter().any(is_not_on_sale) {
+        let detail = "the product's sale has not begun; see on_sale of the product";
+        refuse(
+            &is_not_on_sale,
+            RefusalCode::NotOnSale,
+            "the sale has not begun",
+            detail,
+        )?;
+    }
+    if demands.iter().any(is_closed) {
+        let detail = "the slot is closed; choose another one";
+        refuse(&is_closed, RefusalCode::SlotClosed, "the slot is closed", detail)?;
+    }
+    if demands.iter().any(is_called_off) {
+        let detail = "too few had booked the tour when it was decided; choose another one";
+        refuse(
+            &is_called_off,
+            RefusalCode::SlotClosed,
+            "the tour does not take place",
+            detail,
+        )?;
+    }
+    Ok(())
 }
 
 /// Checks that every pool has enough free places for the whole request.

@@ -379,17 +379,16 @@ impl Transaction<'_> {
         places: u32,
         change: PlaceMove,
     ) -> Result<(), RowsError> {
-        let key = Key::slot(id);
         let inventory = &mut *self.inventory;
         let slot = inventory.slots.get_mut(self.rows, id)?.as_mut();
-        let slot = slot.ok_or_else(|| damaged(&key, "a slot with bookings is missing".to_owned()))?;
+        let slot = slot.ok_or_else(|| damaged(&Key::slot(id), "a slot with bookings is missing".to_owned()))?;
         let before = slot.used();
         (slot.held, slot.confirmed) = change
             .apply(slot.held, slot.confirmed, places)
-            .ok_or_else(|| damaged(&key, format!("{change:?} of {places} places does not add up")))?;
+            .ok_or_else(|| damaged(&Key::slot(id), format!("{change:?} of {places} places does not add up")))?;
         let after = slot.used();
         if change == PlaceMove::Hold && after > slot.capacity() {
-            return Err(damaged(&key, "a hold would overbook the slot".to_owned()));
+            return Err(damaged(&Key::slot(id), "a hold would overbook the slot".to_owned()));
         }
         slot.lowered &= after > slot.capacity();
         let span = slot.span(id.start);
