@@ -1,4 +1,4 @@
-"""Writes the configuration of schemathesis with ids from a running demo: venues, products, slots and units that exist.
+"""Writes the configuration of schemathesis with ids from a running demo: venues, products, slots, units and orders that exist.
 
     dictionaries.py READY_FILE TEMPLATE OUTPUT
 
@@ -9,9 +9,28 @@ import datetime
 import json
 import sys
 import urllib.request
+import uuid
 
 # This venue is open at every hour of every day.
 VENUE = "lord-howe-reef"
+
+
+def post(url: str, body: dict) -> dict:
+    headers = {"Content-Type": "application/json", "Idempotency-Key": str(uuid.uuid4())}
+    request = urllib.request.Request(url, json.dumps(body).encode(), headers)
+    with urllib.request.urlopen(request, timeout=30) as answer:
+        return json.load(answer)
+
+
+def place_order(ready: dict, slot: str, is_paid: bool) -> str:
+    """Returns the id of a new order. Schemathesis cannot pay by itself, so it would never see an order with tickets."""
+    orders = ready["router"] + "/v1/orders"
+    order = post(orders, {"venue": VENUE, "lines": [{"slot": slot, "unit": "adult", "quantity": 1}]})["id"]
+    if is_paid:
+        page = post(f"{orders}/{order}/payments", {"return_url": ready["router"]})["redirect_url"]
+        post(ready["payment_provider"]["url"] + "/demo/pay", {"redirect_url": page, "card": "ok"})
+        post(f"{orders}/{order}/confirm", {})
+    return order
 
 
 def main(ready_file: str, template: str, output: str) -> None:
@@ -27,7 +46,9 @@ def main(ready_file: str, template: str, output: str) -> None:
     products = get(f"/v1/venues/{VENUE}/products")
     listed = products.get("products") or products.get("data")
     slots = get(f"/v1/venues/{VENUE}/availability?from={days[0]}&to={days[-1]}")["slots"]
+    admissions = [slot["id"] for slot in slots if slot["id"].startswith("general@")][:20]
     dictionaries = {
+        "orders": [place_order(ready, slot, number % 2 == 0) for number, slot in enumerate(admissions)],
         "venues": [VENUE],
         "products": [product["id"] for product in listed],
         "days": days,

@@ -112,7 +112,7 @@ const LINKS: &[Link] = &[
     (
         "confirmOrder",
         "200",
-        &["getOrder", "cancelOrder"],
+        &["getOrder", "cancelOrder", "rebookOrder", "eraseContact"],
         &[("order", "$response.body#/id")],
     ),
     (
@@ -207,7 +207,9 @@ pub(super) fn render(document: &utoipa::openapi::OpenApi, rules: &Rules) -> serd
         }
     }
     let codes: Vec<&str> = Code::ALL.iter().map(|code| code.as_str()).collect();
-    document["components"]["schemas"]["Problem"]["properties"]["code"]["enum"] = codes.into();
+    let schemas = &mut document["components"]["schemas"];
+    schemas["Problem"]["properties"]["code"]["enum"] = codes.into();
+    schemas["CancelOrder"]["properties"]["lines"]["items"]["maximum"] = u16::MAX.into();
     serde_json::to_string_pretty(&document)
 }
 

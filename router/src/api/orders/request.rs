@@ -21,7 +21,11 @@ use crate::idempotency::Fingerprint;
 /// An order to place: either a bundle, or single lines.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = NewOrder)]
+#[schema(as = NewOrder, example = json!({
+    "bundle": "lisbon-pass",
+    "units": { "adult": 2 },
+    "slots": ["general@2027-01-15T10:00+00:00", "general@2027-01-15T14:00+00:00"],
+}))]
 pub(crate) struct NewOrderRequest {
     /// Bundle id, from `GET /v1/bundles`.
     #[schema(example = "lisbon-pass")]
