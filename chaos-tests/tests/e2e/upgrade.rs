@@ -251,7 +251,7 @@ async fn the_cluster_version_is_raised_with_both_releases_running() {
         let output = rotunda(&cluster, &finalize);
         let stderr = stderr_of(&output);
         assert!(!output.status.success(), "it was raised without node 3: {stderr}");
-        let names_it = stderr.contains("nodes_behind") && stderr.contains("node 3 does not say");
+        let names_it = stderr.contains("nodes_behind") && stderr.contains("node 3 has not reported");
         let alone = !stderr.contains("node 1") && !stderr.contains("node 2");
         (names_it && alone).then_some(()).ok_or(stderr)
     })
