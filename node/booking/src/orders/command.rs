@@ -183,7 +183,8 @@ pub struct LegExchange {
     pub cancellations: u16,
 }
 
-/// Something that happened to an order.
+/// Something that happened to an order, as the log records it: an [`Event`](super::Event) together with the data that
+/// the order only stores, such as the provider's ids.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Report {
     /// Another venue holds the places of its leg.

@@ -3,7 +3,7 @@
 use super::exchange::ExchangeAnswer;
 use super::order::{PaymentState, RefundState};
 
-/// Something that happened to an order.
+/// Something that happened to an order, reduced to what decides its state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Event {
     /// A venue holds the places of a leg.
