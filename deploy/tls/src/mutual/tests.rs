@@ -114,7 +114,7 @@ async fn another_cluster_under_the_same_authority_is_refused() {
     let stranger = MutualTls::read(&signed(&cluster, "node-1.d.rotunda", 3000)).unwrap();
     let (called, _) = handshake(&stranger, None, &cluster.mutual("node-2")).await;
     let why = refused(called);
-    assert!(why.contains("node-2.c.rotunda, of another cluster"), "{why}");
+    assert!(why.contains("(node-2.c.rotunda) is of another cluster"), "{why}");
     // The server would refuse the client as well.
     let stranger = Files::within(&cluster.folder.path().join("stranger"));
     let shown = stranger.cert().certificates().unwrap().remove(0);
