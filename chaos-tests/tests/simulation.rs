@@ -64,6 +64,13 @@ fn clusters_of_five_nodes_are_sound() {
     assert!(sum(&report, "elections") > 0, "{report:#}");
 }
 
+/// In this seed, one attempt to place an order is rejected, and another one reaches the log while its router dies.
+#[test]
+#[ignore = "make test-all: a long simulation in which a router dies during a command"]
+fn the_last_command_of_a_router_that_dies_is_in_the_history() {
+    assert_eq!(simulate(&["--seed", "95", "--minutes", "10"])["sound"], true);
+}
+
 /// A developer who searches for the cause of a violation repeats its seed with more detailed logs. The run must stay
 /// the same.
 #[test]

@@ -220,6 +220,23 @@ pub struct RouterCluster {
     shared: Arc<Shared>,
 }
 
+/// Records a command with an unknown outcome if its router dies before the reply. The command may still reach the log,
+/// and a history without it would blame another attempt under the same key.
+struct InFlight<'a> {
+    cluster: &'a RouterCluster,
+    /// `None` once the command has a result.
+    op: Option<Op>,
+}
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        if let Some(op) = self.op.take() {
+            let returned_ns = self.cluster.elapsed_ns();
+            self.cluster.shared.history.write(Line::Op(Op { returned_ns, ..op }));
+        }
+    }
+}
+
 impl RouterCluster {
     /// Sends a command under a key, or without one if repeating it changes nothing.
     async fn submit_command(
@@ -237,7 +254,12 @@ impl RouterCluster {
         };
         self.maybe_die().await;
         let op = Op::of_command(self.name.clone(), &command, self.elapsed_ns());
+        let mut in_flight = InFlight {
+            cluster: self,
+            op: Some(op.clone()),
+        };
         let answer = self.client.submit(&command, Instant::now() + REQUEST_TIMEOUT).await;
+        in_flight.op = None;
         let now = self.elapsed_ns();
         self.shared.history.write(Line::Op(match &answer {
             Ok(submitted) => op.with_reply(submitted.shard, &submitted.reply, now),
