@@ -151,6 +151,11 @@ impl Admin for AdminService {
             token_changes,
             router,
         } = request.into_inner();
+        if after == 0 {
+            // After a restart, this node's map can lack venues. A router without any map would accept it, and answer
+            // that their bookings and orders do not exist.
+            self.meta.until_replayed().await;
+        }
         let entry = router.and_then(|router| self.routers.register(router, from));
         let cluster = self.cluster.clone();
         let mut sent: Option<MetaState> = None;

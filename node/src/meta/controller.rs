@@ -32,6 +32,10 @@ const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(4);
 /// Interval between attempts to found the cluster, to register this node and to get a current map.
 const RETRY: Duration = Duration::from_millis(200);
 
+/// How long after its start a node waits to apply its log before it hands out its map anyway. Without a majority it
+/// cannot apply the log, and an old map still lets operators see the cluster.
+const REPLAY_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// HTTP/2's default window; the answer is a few bytes.
 const REGISTER_WINDOW_BYTES: u32 = 65_535;
 
@@ -47,6 +51,7 @@ pub struct Meta {
     pub group: Arc<Group<MetaMachine>>,
     map: watch::Receiver<MetaState>,
     venue_shards: ArcSwap<VenueShards>,
+    started: Instant,
 }
 
 impl Meta {
@@ -79,6 +84,7 @@ impl Meta {
             group,
             map,
             venue_shards: ArcSwap::default(),
+            started: Instant::now(),
         }))
     }
 
@@ -86,6 +92,16 @@ impl Meta {
     #[must_use]
     pub fn watch(&self) -> watch::Receiver<MetaState> {
         self.map.clone()
+    }
+
+    /// Waits until a node that has just started has applied its log of the meta group; see [`REPLAY_TIMEOUT`].
+    pub async fn until_replayed(&self) {
+        let wait = self.group.raft.wait(None);
+        let replayed = wait.metrics(
+            |metrics| metrics.last_applied.as_ref().map(|applied| applied.index) >= metrics.last_log_index,
+            "the replay of the log",
+        );
+        let _ = tokio::time::timeout_at(self.started + REPLAY_TIMEOUT, replayed).await;
     }
 
     /// The shard of a venue, according to this node's copy of the map.
