@@ -66,9 +66,10 @@ impl Router {
     /// Sends SIGHUP.
     fn hang_up(&self) {
         let process = self.process.id().to_string();
+        // The shell has `kill` built in; a minimal Debian lacks the program.
         assert!(
-            Command::new("kill")
-                .args(["-HUP", &process])
+            Command::new("sh")
+                .args(["-c", "kill -HUP $0", &process])
                 .status()
                 .unwrap()
                 .success()
