@@ -45,7 +45,8 @@ impl File {
     }
 }
 
-/// All files below `folder` with this extension, ordered by path. Skips build output and hidden folders.
+/// All files below `folder` with this extension, ordered by path. Skips build output, npm packages and hidden
+/// folders.
 pub(crate) fn files(folder: &str, extension: &str) -> Vec<File> {
     let root = root();
     let mut found = Vec::new();
@@ -55,7 +56,7 @@ pub(crate) fn files(folder: &str, extension: &str) -> Vec<File> {
             let entry = entry.unwrap();
             let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
             if entry.file_type().unwrap().is_dir() {
-                if !name.starts_with('.') && name != "target" {
+                if !name.starts_with('.') && name != "target" && name != "node_modules" {
                     open.push(path);
                 }
             } else if Path::new(&name).extension().is_some_and(|found| found == extension) {
