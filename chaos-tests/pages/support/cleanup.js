@@ -28,7 +28,7 @@ export function afterStory(t, step, { last = false } = {}) {
   else stepsOfStory.get(t).unshift(step);
 }
 
-// Node.js skips the listeners of `exit` if a signal ends it. Those listeners stop the demo and Chromium.
+// Node.js skips the listeners of `exit` if a signal ends it. Playwright's listener removes Chromium's profile.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
 }

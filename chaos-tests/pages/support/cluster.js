@@ -6,14 +6,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { Api } from './api.js';
-import './cleanup.js';
 import { ownOrigins } from './problems.js';
 import { TIMEOUT_MS, until } from './until.js';
 
 /** Longer than the demo's own limit of 60 s, whose error says more. */
 const START_TIMEOUT_MS = 90_000;
-/** The demo ends by itself after this time, in case SIGKILL ends the stories before they can stop it. */
-const LIFETIME_SECONDS = 1800;
 
 /**
  * Starts a cluster with `catalogue` (an object), or else with the demo's Meridian Museums. If ROTUNDA_READY_FILE names
@@ -111,7 +108,7 @@ async function startDemo(catalogue, flags) {
   const program = findProgram();
   const folder = mkdtempSync(join(tmpdir(), 'rotunda-stories-'));
   const [readyFile, catalogueFile, logFile] = ['ready.json', 'catalogue.json', 'log'].map((name) => join(folder, name));
-  const all = ['demo', '--ready-file', readyFile, '--for', String(LIFETIME_SECONDS), ...flags];
+  const all = ['demo', '--ready-file', readyFile, ...flags];
   if (catalogue) {
     writeFileSync(catalogueFile, JSON.stringify(catalogue));
     all.push('--network', catalogueFile);
@@ -127,20 +124,16 @@ async function startDemo(catalogue, flags) {
     demo.once('error', (error) => done(error.message));
     demo.once('exit', (code, signal) => done(signal ?? `exit code ${code}`));
   }).then((how) => (outcome = how));
-  const removeFolder = () => rmSync(folder, { recursive: true, force: true });
-  const stopOnExit = () => {
-    demo.kill('SIGTERM');
-    removeFolder();
-  };
-  process.once('exit', stopOnExit);
+  const watchdog = startWatchdog(demo.pid, folder);
+  // Once the demo has ended, its process id may belong to another process.
+  ended.then(() => watchdog.kill());
   const stop = async () => {
     demo.kill('SIGTERM');
     // Nodes and routers exit with their parent.
     const timer = setTimeout(() => demo.kill('SIGKILL'), TIMEOUT_MS);
     await ended;
     clearTimeout(timer);
-    process.off('exit', stopOnExit);
-    removeFolder();
+    rmSync(folder, { recursive: true, force: true });
   };
 
   try {
@@ -151,7 +144,19 @@ async function startDemo(catalogue, flags) {
     await stop();
     throw new Error(`${error.message}\n${output}`, { cause: error });
   }
-  // A file that fails before it has registered `stop` must still exit; `stopOnExit` then ends the demo.
+  // A file that fails before it has registered `stop` must still exit; the watchdog then ends the demo.
   demo.unref();
   return { readyFile, stop };
+}
+
+/**
+ * Starts a shell that stops the demo and removes `folder` when its input closes, that is when this process ends.
+ * Listeners of `exit` would not do: they do not run after SIGKILL, or after an exception outside of a story.
+ */
+function startWatchdog(pid, folder) {
+  const script = 'read -r _; kill "$1"; rm -rf "$2"';
+  const options = { stdio: ['pipe', 'ignore', 'ignore'], detached: true };
+  const watchdog = spawn('/bin/sh', ['-c', script, 'watchdog', String(pid ?? ''), folder], options);
+  watchdog.unref();
+  return watchdog;
 }
