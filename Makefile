@@ -5,7 +5,7 @@
 
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help programs old-programs dashboards dashboards-drift setup demo build test test-all nightly bench bench-peers look goals instructions mutants failpoints chaos soak check fix fmt clippy deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
+.PHONY: help programs old-programs dashboards dashboards-drift setup demo build test test-all stories nightly bench bench-peers look goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
 .NOTPARALLEL:
 
 CARGO ?= cargo
@@ -14,6 +14,8 @@ FLAGS := --workspace --locked
 DEMO_ARGS ?=
 # Arguments for the test binaries, as in: make test TEST_ARGS="-- --nocapture"
 TEST_ARGS ?=
+# Options of `node --test`, then files, as in: make stories STORIES_ARGS=chaos-tests/pages/harness.test.js
+STORIES_ARGS ?=
 # Arguments for `rotunda-chaos mutants`, as in: make mutants MUTANTS_ARGS="--only FollowerRead --budget 120"
 MUTANTS_ARGS ?=
 
@@ -86,7 +88,13 @@ test: setup ## tests the product with the tools that a build needs; lists the te
 test-all: setup ## runs all tests except the nightly ones; first lists and installs a browser, Prometheus, nftables and more
 	@.ci/setup tools '$(TARGET)/tools' || true
 	@.ci/released >/dev/null || true
-	@PATH='$(TARGET)/tools':"$$PATH" CARGO='$(CARGO)' .ci/tests all
+	@PATH='$(TARGET)/tools':"$$PATH" CARGO='$(CARGO)' .ci/tests all; status=$$?; \
+	    CARGO='$(CARGO)' .ci/stories --if-possible && exit $$status
+
+stories: setup ## uses the web pages in Chromium, on clusters of real processes; first installs Chromium, fonts and Node.js
+	@.ci/setup browser || true
+	@.ci/setup node
+	@CARGO='$(CARGO)' .ci/stories $(STORIES_ARGS)
 
 nightly: setup ## runs long tests that few changes affect
 	@.ci/setup tools '$(TARGET)/tools' || true
@@ -168,7 +176,7 @@ failpoints: setup ## aborts real nodes at each step of the storage, under load, 
 	@cp -f '$(BIN)/rotunda-router' '$(TARGET)/failpoints/' && mv -f '$(BIN)/rotunda-node' '$(TARGET)/failpoints/'
 	@ROTUNDA_BIN_DIR='$(TARGET)/failpoints' $(CARGO) test $(FLAGS) --test e2e -- --ignored --nocapture failpoints::
 
-check: setup fmt clippy doc edges contract-drift dashboards-drift deny ## checks formatting, lints, docs, dependencies between crates, the API contract and dashboards; edits nothing
+check: setup fmt scripts clippy doc edges contract-drift dashboards-drift deny ## checks formatting, lints, the pages' JavaScript, docs, dependencies between crates, the API contract and dashboards; edits nothing
 
 fmt:
 	@$(CARGO) fmt --version >/dev/null 2>&1 || { echo 'rustfmt is missing: rustup component add rustfmt' >&2; exit 1; }
@@ -177,6 +185,11 @@ fmt:
 clippy:
 	@$(CARGO) clippy --version >/dev/null 2>&1 || { echo 'clippy is missing: rustup component add clippy' >&2; exit 1; }
 	$(CARGO) clippy $(FLAGS) --all-targets -- -D warnings
+
+# Types, lints and formatting of the JavaScript of pages and stories.
+scripts:
+	@.ci/setup node
+	npm run --silent check
 
 doc:
 	RUSTDOCFLAGS='--cfg tokio_unstable -D warnings -A rustdoc::private_intra_doc_links' $(CARGO) doc $(FLAGS) --no-deps
@@ -226,6 +239,8 @@ deny:
 	    echo 'cargo-deny is not installed: licences and sources not checked (the crate edges are, by a test).'; \
 	fi
 
-fix: setup ## formats the code, and applies the fixes that clippy suggests
+fix: setup ## formats the code, and applies the fixes that clippy and eslint suggest
 	$(CARGO) clippy $(FLAGS) --all-targets --fix --allow-dirty --allow-staged
 	$(CARGO) fmt --all
+	@.ci/setup node
+	npm run --silent fix
