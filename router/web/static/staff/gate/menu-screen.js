@@ -1,0 +1,93 @@
+/** The menu: today's count, direction, screen colours, examples, and signing out. */
+import { needsInstalling, signOut } from '../session.js';
+import { applyTheme, saveSetting, setting } from '../settings.js';
+import { filled, text } from '../texts.js';
+import { html, isolated } from '../view.js';
+import { DAY_MS } from './bundle.js';
+import { now } from './clock.js';
+import { backFooter, status, venueTime } from './parts.js';
+import { showExample } from './result-screen.js';
+import { state, update, venue } from './state.js';
+import { deleteSent, findScans, saveBundle } from './store.js';
+import { refreshUnsent, sync } from './sync.js';
+import { hasPassed } from './verdict.js';
+
+export async function openMenu() {
+  update({ screen: 'menu', signOutFailed: false });
+  await countToday();
+  await sync();
+  await countToday();
+}
+
+async function countToday() {
+  const recent = await findScans('at', IDBKeyRange.bound([venue, now() - DAY_MS], [venue, Infinity])).catch(() => []);
+  const entries = recent.filter((scan) => hasPassed(scan) && scan.direction === 'entry');
+  const day = venueTime(now(), 'day');
+  const start = entries.findIndex(({ at }) => venueTime(at, 'day') === day);
+  update({ today: start < 0 ? [] : entries.slice(start) });
+}
+
+async function leave() {
+  // Another tab may have added a scan.
+  await refreshUnsent();
+  if (state.unsent > 0) return;
+  try {
+    await signOut();
+  } catch {
+    return update({ signOutFailed: true });
+  }
+  await Promise.allSettled([deleteSent(venue, Infinity), saveBundle(venue, undefined)]);
+  location.replace('/staff/');
+}
+
+/**
+ * @param {'theme' | 'direction'} name
+ * @param {import('../types.js').TextKey[]} values The first is the default.
+ */
+function choice(name, values) {
+  const pick = (/** @type {string} */ value) => {
+    saveSetting(name, value);
+    applyTheme();
+    update(value === 'entry' || value === 'exit' ? { direction: value } : {});
+  };
+  const chosen = name === 'direction' ? state.direction : (setting(name) ?? values[0]);
+  return html`<fieldset>
+    <legend>${text(name)}</legend>
+    <div class="picks">
+      ${values.map(
+        (value) =>
+          html`<label>
+            <input type="radio" name=${name} checked=${value === chosen} onChange=${() => pick(value)} />
+            <span>${text(value)}</span>
+          </label>`,
+      )}
+    </div>
+  </fieldset>`;
+}
+
+export function menuScreen() {
+  const { bundle, session, unsent, today = [], signOutFailed } = state;
+  const conflicts = today.filter(({ conflict }) => conflict).length;
+  const isReady = bundle && navigator.serviceWorker?.controller;
+  return html`
+    <header class="strip"><span>${isolated(bundle?.venue_name ?? '')}</span>${status('inside')}</header>
+    <main key="menu" class="menu">
+      <div>
+        <h1>${isolated(session?.name ?? '')}</h1>
+        ${today[0] && html`<p>${filled('letInSince', { n: today.length, time: venueTime(today[0].at) })}</p>`}
+        ${conflicts > 0 && html`<p>${filled('conflicts', { n: conflicts })}</p>`}
+      </div>
+      ${bundle?.exits_scanned && choice('direction', ['entry', 'exit'])}
+      ${choice('theme', ['auto', 'light', 'dark'])}
+      <button onClick=${() => showExample(0)}>${text('tryScreens')}</button>
+      <div>
+        <button aria-disabled=${String(unsent > 0)} aria-describedby="why" onClick=${leave}>${text('signOut')}</button>
+        <p id="why" role="status">${unsent > 0 ? filled('sendFirst', { n: unsent }) : signOutFailed && text('noConnection')}</p>
+      </div>
+      <p class="faint">
+        ${isReady ? filled('offlineReady', { time: venueTime(bundle.fetchedAt, 'both') }) : text('offlineNotReady')}
+        ${needsInstalling() && ` ${text('installFirst')}`}
+      </p>
+    </main>
+    ${backFooter()}`;
+}

@@ -1,0 +1,171 @@
+/**
+ * Sends unsent scans, and fetches occupancy, time and gate bundle. Every request is idempotent, so a crash, a lost
+ * response or a second tab only repeats it.
+ * @import { Admission, Occupancy, Scan } from './types.js'
+ */
+import { ApiError, hasStatus, request } from '../api.js';
+import { fetchSession } from '../session.js';
+import { DAY_MS, fetchBundle } from './bundle.js';
+import { adjustClock, now } from './clock.js';
+import { changes, isFull, state, update, venue } from './state.js';
+import * as store from './store.js';
+import { hasPassed } from './verdict.js';
+
+const INTERVAL_MS = 30_000;
+/** The interval after a failed check, and while the building is full. */
+const SHORT_INTERVAL_MS = 5_000;
+const BUNDLE_INTERVAL_MS = 300_000;
+const BATCH_SIZE = 100;
+/** An online check that began longer ago belongs to a page that was closed. */
+const ABANDONED_MS = 5_000;
+
+/** @type {ReturnType<typeof setTimeout> | undefined} */
+let timer;
+/** @type {Promise<void> | undefined} */
+let running;
+let isRequested = false;
+let bundleDueAt = 0;
+
+/** The fields that identify a scan in a request. */
+export const scanBody = (/** @type {Scan} */ scan) => ({
+  ticket: scan.text,
+  gate: scan.gate,
+  device: scan.device,
+  device_seq: scan.seq,
+  direction: scan.direction,
+  let_in: scan.letIn || undefined,
+});
+
+export async function refreshUnsent() {
+  update({ unsent: await store.countUnsent(venue).catch(() => state.unsent) });
+}
+
+/** @param {unknown} error Of a request. */
+export function goOffline(error) {
+  update({ online: false, sessionEnded: state.sessionEnded || hasStatus(error, 401, 403) });
+  schedule(SHORT_INTERVAL_MS);
+}
+
+/** @param {number} delayMs */
+function schedule(delayMs) {
+  clearTimeout(timer);
+  timer = setTimeout(sync, delayMs);
+}
+
+/** Never fails. Calls during a run are coalesced into one further run. */
+export function sync() {
+  isRequested = true;
+  running ??= (async () => {
+    while (isRequested) {
+      isRequested = false;
+      await exchange().catch((error) => (error instanceof ApiError ? goOffline(error) : console.error(error)));
+      await refreshUnsent();
+    }
+    running = undefined;
+    schedule(isFull() || (state.online && state.unsent > 0) ? SHORT_INTERVAL_MS : INTERVAL_MS);
+  })();
+  return running;
+}
+
+async function exchange() {
+  const { day } = await fetchOccupancy();
+  if (!state.online) bundleDueAt = 0;
+  // The bundle does not wait for the scans: neither failure should prevent the other request.
+  const [failure] = (await Promise.allSettled([sendScans(), refreshBundle(day)])).filter((part) => 'reason' in part);
+  if (failure) throw failure.reason;
+  update({ online: true, sessionEnded: false });
+}
+
+async function fetchOccupancy() {
+  /** @type {Occupancy} */
+  const occupancy = await request('GET', `/v1/venues/${venue}/occupancy`, { onHeaders: adjustClock });
+  update({ occupancy });
+  return occupancy;
+}
+
+/** @param {string} day */
+async function refreshBundle(day) {
+  if (now() < bundleDueAt) return;
+  const [bundle, session] = await Promise.all([fetchBundle(venue, day), fetchSession()]);
+  await store.saveBundle(venue, bundle);
+  await store.deleteSent(venue, now() - 3 * DAY_MS);
+  bundleDueAt = now() + BUNDLE_INTERVAL_MS;
+  update({ bundle, session });
+  changes.dispatchEvent(new Event('bundle'));
+}
+
+async function sendScans() {
+  let hasSent = false;
+  for (;;) {
+    const annulments = await store.findScans('todo', [venue, 'annul'], BATCH_SIZE);
+    for (const scan of annulments) await annul(scan);
+    // An upload would bypass the building's limit if it overtook the online check of the same scan.
+    const uploads = (await store.findScans('todo', [venue, 'upload'], BATCH_SIZE)).filter(
+      ({ checkingSince = -Infinity }) => Math.abs(Date.now() - checkingSince) > ABANDONED_MS,
+    );
+    if (uploads.length > 0) await upload(uploads);
+    else if (annulments.length === 0) break;
+    hasSent = true;
+    await refreshUnsent();
+  }
+  if (hasSent) await fetchOccupancy();
+}
+
+/** @param {Scan[]} candidates */
+async function upload(candidates) {
+  const marked = await store.changeScans(candidates, (scan) => {
+    if (scan.todo === 'upload') scan.requested = true;
+  });
+  const scans = marked.filter(({ todo }) => todo === 'upload');
+  const sent = scans.map((scan) => ({ ...scanBody(scan), scanned_at: new Date(scan.at).toISOString() }));
+  try {
+    /** @type {{ scans: Admission[] }} */
+    const merged = await request('POST', '/v1/admissions/batch', { body: { venue, scans: sent } });
+    await store.changeScans(scans, (scan, index) => reconcile(scan, merged.scans[index]));
+  } catch (error) {
+    const problem = error instanceof ApiError ? error.problem : undefined;
+    const pointers = problem?.code === 'device_seq_reused' ? problem.errors?.map(({ pointer }) => pointer) : [];
+    const clashing = scans.filter((_, index) => pointers?.includes(`/scans/${index}/device_seq`));
+    if (clashing.length === 0) throw error;
+    // The store was restored from a backup, or copied to another phone.
+    const device = store.newDeviceId();
+    await store.saveDeviceId(device);
+    await store.changeScans(clashing, (scan) => void (scan.device = device));
+  }
+}
+
+/**
+ * Makes the server's record agree with what happened at the gate.
+ * @param {Scan} scan
+ * @param {Admission | undefined} admission
+ */
+function reconcile(scan, admission) {
+  // Another tab may have been faster.
+  if (scan.todo !== 'upload' || admission?.device !== scan.device) return;
+  const isAccepted = admission.result === 'accepted';
+  if (!hasPassed(scan)) {
+    scan.todo = isAccepted || scan.undone ? 'annul' : undefined;
+  } else if (!isAccepted && admission.reason === 'building_full') {
+    // The response "full" was lost, and the gate admitted the visitor. That verdict is final, so the scan is uploaded
+    // under another identity.
+    scan.device = store.newDeviceId();
+  } else {
+    scan.todo = undefined;
+    scan.conflict = !isAccepted && scan.direction === 'entry';
+  }
+}
+
+/** @param {Scan} scan */
+async function annul(scan) {
+  let isForbidden = false;
+  try {
+    await request('POST', '/v1/admissions/annul', { body: { venue, device: scan.device, device_seq: scan.seq } });
+  } catch (error) {
+    isForbidden = hasStatus(error, 403);
+    if (!isForbidden && !(error instanceof ApiError && error.problem?.code === 'unknown_scan')) throw error;
+  }
+  await store.changeScans([scan], (stored) => {
+    stored.todo = undefined;
+    if (isForbidden) stored.undone = false;
+  });
+}

@@ -1,0 +1,31 @@
+/** Types that the staff pages share. Browsers never load this file. */
+import type english from './texts/en.js';
+
+export type TextKey = keyof typeof english;
+export type Texts = Record<TextKey, string | (Partial<Record<Intl.LDMLPluralRule, string>> & { other: string })>;
+
+/** The response of `/v1/session`. */
+export interface Session {
+  name: string;
+  role: string;
+  venues: string[];
+  expires_at: string;
+  invited_by?: string;
+}
+
+/** An error response of the API. */
+export interface Problem {
+  code: string;
+  detail: string;
+  errors?: { pointer?: string }[];
+}
+
+export interface Settings {
+  session: Session;
+  signInKey: string;
+  locale: string;
+  theme: string;
+  direction: string;
+  /** How far the server's clock is ahead of the phone's, and the server's time when that was measured. */
+  clock: { offset: number; at: number };
+}
