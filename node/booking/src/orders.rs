@@ -37,7 +37,7 @@ mod record;
 mod tests;
 
 pub use self::command::{
-    Contact, LegExchange, LegPlaces, LegStep, NewLeg, NewOrder, NewPayment, OrderCommand, Report, TaskId,
+    Contact, LegExchange, LegPlaces, LegQuote, LegStep, NewLeg, NewOrder, NewPayment, OrderCommand, Report, TaskId,
 };
 pub use self::event::{Event, RefundAnswer};
 pub use self::exchange::{Exchange, ExchangeAnswer, ExchangeState};
@@ -49,6 +49,6 @@ pub use self::order::{
     RefundPurpose, RefundState,
 };
 pub use self::record::{
-    Attention, DueTask, ExchangeRecord, Fee, LATE_MINUTES, LegRecord, LegReplyView, LegView, OrderRecord, OrderView,
-    PaymentRecord, RefundRecord,
+    Attention, DueTask, ExchangeRecord, Fee, LATE_MINUTES, LegRecord, LegReplyView, LegView, MAX_EXTENSIONS,
+    OrderRecord, OrderView, PaymentRecord, RefundRecord,
 };

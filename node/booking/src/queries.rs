@@ -7,6 +7,7 @@ mod events;
 mod orders;
 mod replayed;
 mod reports;
+mod signed_booking;
 mod tickets;
 mod venues;
 
@@ -66,6 +67,8 @@ pub fn answer(rows: &impl ReadRows, query: &Query) -> Result<Answer, RowsError> 
         Query::Order { order } => orders::order(rows, *order)?,
         Query::OrderNumber { venue, seq } => orders::order_by_number(rows, *venue, *seq)?,
         Query::Contacts { venue, after } => Some(orders::contacts(rows, *venue, *after)?),
+        Query::ContactsByReference { venue, seq } => Some(orders::contacts_by_reference(rows, *venue, *seq)?),
+        Query::SignedBooking { booking } => signed_booking::signed_booking(rows, *booking)?,
         Query::Contact { order } => orders::contact(rows, *order)?,
         Query::Tasks { until, limit, .. } => Some(orders::tasks(rows, *until, *limit)?),
     };

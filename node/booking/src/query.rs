@@ -150,6 +150,19 @@ pub enum Query {
         /// The order.
         order: OrderId,
     },
+    /// The contacts of the orders with a reference that have or had tickets. The answer contains the orders' ids, so a
+    /// router may reveal one only to a caller who knows its address.
+    ContactsByReference {
+        /// The orders' home.
+        venue: VenueNo,
+        /// See [`crate::reference::ParsedReference::seq`].
+        seq: u32,
+    },
+    /// One booking, with the signed payloads of its tickets. From cluster version 7 on.
+    SignedBooking {
+        /// The booking.
+        booking: BookingId,
+    },
     /// A page of the contacts of the venue's orders.
     Contacts {
         /// The venue.
@@ -197,10 +210,11 @@ impl Query {
             | Self::Bookings { venue, .. }
             | Self::Tasks { venue, .. }
             | Self::Contacts { venue, .. }
+            | Self::ContactsByReference { venue, .. }
             | Self::OrderNumber { venue, .. }
             | Self::Events { venue, .. } => *venue,
             Self::Order { order } | Self::Contact { order } => order.venue,
-            Self::Booking { booking } => booking.venue,
+            Self::Booking { booking } | Self::SignedBooking { booking } => booking.venue,
             Self::Ticket { ticket } => ticket.venue,
         }
     }
@@ -345,6 +359,15 @@ pub enum Answer {
     Contact(Option<Contact>),
     /// Contacts with the sequence numbers of their orders, ascending. Fewer than [`MAX_CONTACTS`] on the last page.
     Contacts(Vec<(u64, Contact)>),
+    /// Orders with their contacts, newest first. References repeat after two years, so there can be several.
+    ContactsByReference(Vec<(OrderId, Contact)>),
+    /// A booking in its current state, with the QR codes of its tickets.
+    SignedBooking {
+        /// The booking.
+        booking: BookingView,
+        /// For each of its tickets, the signed payload; `None` if the ticket is void or the venue has no key.
+        payloads: Vec<Option<Vec<u8>>>,
+    },
     /// What is due, by venue and time.
     Tasks(Vec<DueTask>),
     /// Events, in order of number.

@@ -21,7 +21,7 @@ const MAX_LENGTH: usize = MAX_WORD + 2 + DATA_CHARACTERS as usize + 1;
 
 /// A reference that somebody typed: in any case, with or without spaces and hyphens, and with letters that look or
 /// sound like those of the alphabet.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ParsedReference {
     /// The venue's word, normalized.
     word: String,

@@ -104,7 +104,8 @@ pub(crate) fn order(
     }
 }
 
-fn line_view(venue: &VenueRow, line: &Line) -> LineView {
+/// The view of a line.
+pub(crate) fn line_view(venue: &VenueRow, line: &Line) -> LineView {
     LineView {
         slot: slot_ref(venue, line),
         unit: venue.name(line.unit).to_owned(),

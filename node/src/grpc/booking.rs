@@ -150,6 +150,8 @@ impl BookingService {
             | Query::Drawer { .. }
             | Query::Order { .. }
             | Query::OrderNumber { .. }
+            | Query::ContactsByReference { .. }
+            | Query::SignedBooking { .. }
             | Query::Contact { .. } => 8 << 10,
             Query::Venue { .. }
             | Query::Ledger { .. }

@@ -3,9 +3,9 @@
 use crate::codec::wire::{wire_enum, wire_struct, wire_tag};
 use crate::orders::{
     Cancellation, CancellationState, Contact, DueTask, Exchange, ExchangeAnswer, ExchangeRecord, ExchangeState, Fee,
-    Leg, LegExchange, LegPlaces, LegProgress, LegRecord, LegReply, LegReplyView, LegStep, LegView, NewLeg, NewOrder,
-    NewPayment, Order, OrderCommand, OrderId, OrderLeg, OrderRecord, OrderStatus, OrderView, Payment, PaymentRecord,
-    PaymentState, Refund, RefundAnswer, RefundPurpose, RefundRecord, RefundState, Report, TaskId,
+    Leg, LegExchange, LegPlaces, LegProgress, LegQuote, LegRecord, LegReply, LegReplyView, LegStep, LegView, NewLeg,
+    NewOrder, NewPayment, Order, OrderCommand, OrderId, OrderLeg, OrderRecord, OrderStatus, OrderView, Payment,
+    PaymentRecord, PaymentState, Refund, RefundAnswer, RefundPurpose, RefundRecord, RefundState, Report, TaskId,
 };
 
 wire_struct!(OrderId { venue, seq, secret });
@@ -45,6 +45,7 @@ wire_enum!(OrderCommand, "command of an order" {
     7 => EraseContact { order },
     8 => SettleRefund { order, refund },
     9 => RekeyContact { order, contact },
+    10 => SetContact { order, contact },
 });
 
 wire_enum!(LegStep, "step of a leg" {
@@ -54,6 +55,8 @@ wire_enum!(LegStep, "step of a leg" {
     3 => Cancel { cancellation, lines, by_staff },
     4 => Acknowledge { cancellations },
     5 => Exchange(exchange),
+    6 => Extend { until },
+    7 => Quote(quote),
 });
 
 wire_enum!(Report, "report about an order" {
@@ -76,6 +79,7 @@ wire_enum!(Report, "report about an order" {
     16 => ExchangeHeld { exchange, booking },
     17 => ExchangeAnswered { exchange, paid, answer, lines },
     18 => FeeCharged { payment, fee },
+    19 => Extended { legs_until },
 });
 
 wire_enum!(ExchangeAnswer, "answer to an exchange" {
@@ -105,6 +109,7 @@ wire_enum!(LegReplyView, "reply of a leg" {
     1 => Cancelled(worth),
     2 => Exchange(answer, lines),
     3 => Refused(refusal),
+    4 => Quoted(difference),
 });
 
 wire_tag!(OrderStatus {
@@ -210,11 +215,23 @@ wire_struct!(ExchangeRecord {
     expires_at,
     held
 });
-wire_struct!(LegRecord { venue, booking, lines });
+wire_struct!(LegQuote {
+    lines,
+    keeps_prices,
+    held
+});
+wire_struct!(LegRecord {
+    venue,
+    booking,
+    lines,
+    held_lines
+});
 wire_struct!(PaymentRecord {
     provider,
     return_url,
     own_form,
+    began_at,
+    pay_until,
     provider_id,
     redirect_url,
     transaction_id,
@@ -234,8 +251,12 @@ wire_struct!(OrderRecord {
     secret,
     channel,
     bundle,
+    bundle_units,
+    has_contact,
     created_at,
     expires_at,
+    checkout_minutes,
+    extensions,
     status_since,
     state,
     legs,

@@ -101,6 +101,8 @@ wire_enum!(Query, "query" {
     53 => OrderNumber { venue, seq },
     54 => Payments { venue, midnights },
     55 => Contacts { venue, after },
+    56 => ContactsByReference { venue, seq },
+    57 => SignedBooking { booking },
 });
 
 wire_enum!(
@@ -124,6 +126,8 @@ wire_enum!(
         52 => Tasks(tasks),
         53 => Payments { currency, days, time },
         54 => Contacts(contacts),
+        55 => ContactsByReference(contacts),
+        56 => SignedBooking { booking, payloads },
     }
     write(writer) {
         Self::Drawer(view) => write_drawer(writer, view, 31, 32),

@@ -6,6 +6,7 @@
 //! of the first leg (`home`), so an order for one museum is pinned, or committed and confirmed, in one entry.
 
 mod changes;
+mod extend;
 mod home;
 mod legs;
 mod tasks;
@@ -36,7 +37,8 @@ pub(super) fn apply(
             super::confirm::sell_on_account(transaction, venue, *booking, *nonce)
         }
         OrderCommand::SettleRefund { order, refund } => home::settle_refund(transaction, venue, *order, *refund),
-        OrderCommand::RekeyContact { order, contact } => home::rekey_contact(transaction, venue, *order, contact),
-        OrderCommand::EraseContact { order } => home::erase_contact(transaction, venue, *order),
+        OrderCommand::SetContact { order, contact } => home::contact::set(transaction, venue, *order, contact),
+        OrderCommand::RekeyContact { order, contact } => home::contact::rekey(transaction, venue, *order, contact),
+        OrderCommand::EraseContact { order } => home::contact::erase(transaction, venue, *order),
     }
 }

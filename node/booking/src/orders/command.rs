@@ -3,6 +3,7 @@
 use super::{ExchangeAnswer, Fee, LegReply, OrderId, PaymentState, RefundAnswer};
 use crate::command::{HoldRequest, LineRequest};
 use crate::ids::{BookingId, VenueNo};
+use crate::outcome::LineView;
 use crate::time::Timestamp;
 
 /// A command of an order, or of one of its legs. The command's venue is that of the order's first leg (its home), or
@@ -74,6 +75,13 @@ pub enum OrderCommand {
         /// The contact.
         contact: Contact,
     },
+    /// Set or replace the order's contact. The outcome is the order.
+    SetContact {
+        /// The order.
+        order: OrderId,
+        /// The contact.
+        contact: Contact,
+    },
 }
 
 impl OrderCommand {
@@ -91,6 +99,7 @@ impl OrderCommand {
             Self::SettleRefund { .. } => "settle_refund",
             Self::EraseContact { .. } => "erase_contact",
             Self::RekeyContact { .. } => "rekey_contact",
+            Self::SetContact { .. } => "set_contact",
         }
     }
 }
@@ -160,6 +169,24 @@ pub enum LegStep {
         /// Number of cancellations.
         cancellations: u16,
     },
+    /// Hold the places at least until this time. If they have expired, take them again, or refuse.
+    Extend {
+        /// The new deadline. A leg with a later one keeps it.
+        until: Timestamp,
+    },
+    /// Check an exchange and compute its difference in price. Changes nothing.
+    Quote(LegQuote),
+}
+
+/// An exchange of a leg's places that the buyer considers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LegQuote {
+    /// The new places.
+    pub lines: Vec<LineRequest>,
+    /// See [`LegExchange::keeps_prices`].
+    pub keeps_prices: bool,
+    /// The hold of an unpaid exchange that this one would replace. Its places count as free.
+    pub held: Option<BookingId>,
 }
 
 /// An exchange of a leg's places.
@@ -195,8 +222,14 @@ pub enum Report {
         booking: BookingId,
         /// Its total in minor units.
         total: i64,
-        /// Its number of lines.
-        lines: u16,
+        /// Its lines.
+        lines: Vec<LineView>,
+    },
+    /// The buyer needs more time to pay: the time starts again. The other legs are extended before this report
+    /// ([`LegStep::Extend`]), so an order never outlasts their holds, wherever a router stops.
+    Extended {
+        /// Until when all other legs hold their places. It limits the new deadline of an order that has other legs.
+        legs_until: Timestamp,
     },
     /// The buyer begins to pay.
     PaymentRequested(NewPayment),
@@ -332,7 +365,7 @@ pub struct NewPayment {
     /// Name of the provider in the routers' settings.
     pub provider: String,
     /// Where the buyer's browser goes after the payment. It must not contain the order's id, because the provider
-    /// stores it.
+    /// stores it. Workers replace the placeholder for a return code, see `rotunda_payments::return_code`.
     pub return_url: String,
     /// Whether the buyer pays in a form of the provider on the shop's own page, instead of the provider's page.
     pub own_form: bool,

@@ -69,7 +69,7 @@ impl LegStep {
             }),
             (_, LegReplyView::Exchange(answer, lines)) => exchanged(*answer, *lines),
             (_, LegReplyView::Refused(_)) => exchanged(ExchangeAnswer::Refused, 0),
-            (_, LegReplyView::Cancelled(_)) => None,
+            (_, LegReplyView::Cancelled(_) | LegReplyView::Quoted(_)) => None,
         };
         // Legs never give the reply to another step. An order ignores this report in every state.
         report.unwrap_or(Report::LegAnswered {

@@ -4,7 +4,7 @@
 use super::{ExchangeAnswer, Instruction, Leg, Order, OrderId, OrderStatus, PaymentState, RefundState};
 use crate::command::{Channel, LineRequest};
 use crate::ids::{BookingId, VenueNo};
-use crate::outcome::Refusal;
+use crate::outcome::{LineView, Refusal};
 use crate::time::Timestamp;
 
 /// An order as its home stores it.
@@ -16,10 +16,18 @@ pub struct OrderRecord {
     pub channel: Channel,
     /// Id of the bundle that was sold.
     pub bundle: Option<String>,
+    /// The bundle's units that were ordered, with their quantities. Empty without a bundle.
+    pub bundle_units: Vec<(String, u32)>,
+    /// Whether a contact of the buyer is stored, in a row of its own.
+    pub has_contact: bool,
     /// Log time at which the order was placed.
     pub created_at: Timestamp,
     /// Until when the buyer can pay.
     pub expires_at: Timestamp,
+    /// The time to pay, in minutes: that of the home's catalogue when the order was placed.
+    pub checkout_minutes: u32,
+    /// Number of times that the time to pay was started again.
+    pub extensions: u8,
     /// Log time at which the status last changed. Once the order is committed or being aborted: log time of its last
     /// progress of any kind.
     pub status_since: Timestamp,
@@ -53,6 +61,9 @@ pub struct LegRecord {
     pub booking: Option<BookingId>,
     /// Number of lines of the booking.
     pub lines: u16,
+    /// The lines as they were held, so that showing an order without tickets needs no other shard. Empty once the order
+    /// is done: from then on the lines can change, and only the booking has them.
+    pub held_lines: Vec<LineView>,
 }
 
 /// A payment of an order at its provider.
@@ -64,6 +75,11 @@ pub struct PaymentRecord {
     pub return_url: String,
     /// Whether the buyer pays in a form of the provider on the shop's own page.
     pub own_form: bool,
+    /// Log time at which the buyer began the payment.
+    pub began_at: Timestamp,
+    /// The deadline of the order or exchange at that time. An extension leaves it unchanged, because a provider refuses
+    /// a repeated request whose parameters differ.
+    pub pay_until: Timestamp,
     /// The provider's id of the payment; `None` until the provider has created it.
     pub provider_id: Option<String>,
     /// The provider's page where the buyer pays.
@@ -144,7 +160,7 @@ pub struct LegView {
     pub leg: u16,
     /// The leg's state.
     pub state: Leg,
-    /// The answer to the step; `None` after an `Acknowledge`, and after a claim, which is no step.
+    /// The answer to the step; `None` after `Acknowledge` and `Extend`, and after a claim, which is no step.
     pub reply: Option<LegReplyView>,
     /// What each cancellation by the venue itself was worth, in minor units, oldest first.
     pub cancelled_by_venue: Vec<i64>,
@@ -163,6 +179,8 @@ pub enum LegReplyView {
     Exchange(ExchangeAnswer, u16),
     /// The venue refused a cancellation or an exchange for this reason.
     Refused(Box<Refusal>),
+    /// The answer to `Quote`: how much more the new places would cost, in minor units; negative if they cost less.
+    Quoted(i64),
 }
 
 /// An order or leg with something left to do.
@@ -189,6 +207,8 @@ pub enum Attention {
 
 /// A payment that arrives up to this many minutes after the order expired still buys the places, if they are free.
 pub const LATE_MINUTES: i64 = 60;
+/// Maximum number of extensions of the time to pay. WCAG 2.2.1 requires at least ten.
+pub const MAX_EXTENSIONS: u8 = 10;
 /// How long the venues have to pin their legs, in minutes.
 const PIN_MINUTES: i64 = 2;
 /// Milliseconds after a change until a worker continues the order. Until then, the request that made the change carries
@@ -234,6 +254,24 @@ impl OrderRecord {
             Instruction::ReadPayment(payment) => self.state.payments[usize::from(payment)].state == PaymentState::Open,
             _ => false,
         }
+    }
+
+    /// Number of times that the time to pay can still be started again.
+    #[must_use]
+    pub const fn extensions_left(&self) -> u8 {
+        MAX_EXTENSIONS.saturating_sub(self.extensions)
+    }
+
+    /// Whether an extension at the time `now` would be accepted.
+    #[must_use]
+    pub fn can_be_extended(&self, now: Timestamp) -> bool {
+        self.state.can_be_paid() && now < self.expires_at && self.extensions_left() > 0
+    }
+
+    /// The deadline that an extension at the time `now` sets. Extensions do not add up.
+    #[must_use]
+    pub fn extended_until(&self, now: Timestamp) -> Timestamp {
+        now.plus_minutes(i64::from(self.checkout_minutes))
     }
 
     /// What a person has to decide about the order.

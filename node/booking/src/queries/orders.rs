@@ -4,12 +4,12 @@ use std::ops::ControlFlow;
 
 use crate::ids::VenueNo;
 use crate::keys::{self, Key, Table};
-use crate::orders::{DueTask, OrderId, OrderRecord};
+use crate::orders::{DueTask, OrderId, OrderRecord, OrderStatus};
 use crate::query::{Answer, MAX_CONTACTS, MAX_TASKS};
 use crate::rows::{ReadRows, RowsError};
-use crate::state::{ContactRow, Record, RecordId, VenueRow, decode_row, read_clock, read_row, venues_in};
+use crate::state::{ContactRow, Counters, Record, RecordId, VenueRow, decode_row, read_clock, read_row, venues_in};
 use crate::time::Timestamp;
-use crate::views;
+use crate::{reference, views};
 
 pub(super) fn order(rows: &impl ReadRows, order: OrderId) -> Result<Option<Answer>, RowsError> {
     match find(rows, order)? {
@@ -58,6 +58,22 @@ pub(super) fn contacts(rows: &impl ReadRows, venue: VenueNo, after: u64) -> Resu
         }
     })?;
     found.into_iter().collect::<Result<_, _>>().map(Answer::Contacts)
+}
+
+pub(super) fn contacts_by_reference(rows: &impl ReadRows, venue: VenueNo, seq: u32) -> Result<Answer, RowsError> {
+    let next = read_row::<Counters>(rows, venue)?.unwrap_or_default().next_seq;
+    let mut found = Vec::new();
+    for seq in reference::candidates(seq, next) {
+        let id = RecordId { venue, seq };
+        // Both rows are read in any case, so that the time says little about which of them exist.
+        let (record, contact) = (read_row::<OrderRecord>(rows, id)?, read_row::<ContactRow>(rows, id)?);
+        if let (Some(OrderRecord { secret, state, .. }), Some(ContactRow(contact))) = (record, contact)
+            && matches!(state.status, OrderStatus::Committed | OrderStatus::Done)
+        {
+            found.push((OrderId { venue, seq, secret }, contact));
+        }
+    }
+    Ok(Answer::ContactsByReference(found))
 }
 
 /// A wrong secret counts as an unknown order.

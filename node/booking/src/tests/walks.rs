@@ -706,9 +706,12 @@ proptest! {
 fn walks_reach_every_end_of_an_order() {
     let mut runner = TestRunner::deterministic();
     let mut reached = BTreeSet::new();
-    for _ in 0..64 {
+    for _ in 0..256 {
         let steps = orders().new_tree(&mut runner).unwrap().current();
         reached.extend(Walk::run(&steps));
+        if reached.len() == Ending::ALL.len() {
+            break;
+        }
     }
     assert_eq!(reached, BTreeSet::from(Ending::ALL));
 }

@@ -6,9 +6,10 @@ use super::legs::{booking_of, give_back, link_of, store};
 use crate::commands::cancel::{self, cancel_lines};
 use crate::commands::rebook::NewPlaces;
 use crate::commands::tickets::must_not_be_admitted;
+use crate::ids::BookingId;
 use crate::inventory::{CommandError, Transaction};
 use crate::ledger::{Account, Reason, Settlement};
-use crate::orders::{ExchangeAnswer, Leg, LegExchange, LegReplyView};
+use crate::orders::{ExchangeAnswer, Leg, LegExchange, LegQuote, LegReplyView};
 use crate::outcome::{BookingStatus, Refusal, RefusalCode};
 use crate::state::{Booking, LastExchange, Record, RecordId};
 
@@ -136,6 +137,21 @@ pub(super) fn exchange(
     })
 }
 
+/// Does the checks of an exchange, and returns how much more the new places would cost. Changes nothing.
+pub(super) fn quote(transaction: &mut Transaction<'_>, id: RecordId, quote: &LegQuote) -> Result<i64, CommandError> {
+    let catalogue = transaction.known_catalogue(id.venue)?;
+    let booking = booking_of(transaction, id)?;
+    cancel::must_be_confirmed(&booking)?;
+    cancel::must_not_have_begun(&booking, |_| true, transaction.now)?;
+    let held = held_meanwhile(transaction, id, &booking, quote.held)?;
+    let returned = held.as_ref().map(|(_, held)| held);
+    let mut places = NewPlaces::check(transaction, &catalogue, id, &booking, &quote.lines, returned)?;
+    if quote.keeps_prices {
+        places.keep_prices(&booking)?;
+    }
+    Ok(places.difference(&booking))
+}
+
 /// A refusal changes nothing.
 fn take_new_places(
     transaction: &mut Transaction<'_>,
@@ -144,7 +160,7 @@ fn take_new_places(
     wanted: &LegExchange,
 ) -> Result<ExchangeAnswer, CommandError> {
     let catalogue = transaction.known_catalogue(id.venue)?;
-    let held = held_meanwhile(transaction, id, booking, wanted)?;
+    let held = held_meanwhile(transaction, id, booking, wanted.held)?;
     let returned = held.as_ref().map(|(_, held)| held);
     // A buyer who has paid in time gets the new places, even if the old slot has begun since.
     if wanted.paid == 0 {
@@ -186,9 +202,9 @@ fn held_meanwhile(
     transaction: &mut Transaction<'_>,
     id: RecordId,
     booking: &Booking,
-    wanted: &LegExchange,
+    held: Option<BookingId>,
 ) -> Result<Option<(RecordId, Booking)>, CommandError> {
-    let Some(held) = wanted.held.filter(|held| held.venue == id.venue) else {
+    let Some(held) = held.filter(|held| held.venue == id.venue) else {
         return Ok(None);
     };
     let held = RecordId {

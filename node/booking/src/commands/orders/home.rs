@@ -2,6 +2,7 @@
 //! that the new state requires of the first leg, posts captured payments and refunds to the ledger, and sets the time
 //! at which a worker (a task in the routers) should continue the order.
 
+pub(super) mod contact;
 mod postings;
 mod preconditions;
 mod reports;
@@ -9,14 +10,14 @@ mod reports;
 use std::collections::BTreeSet;
 
 use self::preconditions::must_be_possible;
-use super::legs;
 use super::tasks::reschedule;
+use super::{extend, legs};
 use crate::catalogue::bounds::MAX_LEGS;
 use crate::ids::VenueNo;
 use crate::inventory::{CommandError, Transaction};
 use crate::orders::{
-    Contact, Event, Instruction, LegRecord, NewOrder, Order, OrderId, OrderRecord, OrderStatus, RefundRecord,
-    RefundState, Report, TaskId,
+    Event, Instruction, LegRecord, NewOrder, Order, OrderId, OrderRecord, OrderStatus, RefundRecord, RefundState,
+    Report, TaskId,
 };
 use crate::outcome::{Outcome, Refusal, RefusalCode};
 use crate::state::{ContactRow, RecordId};
@@ -26,8 +27,6 @@ use crate::views;
 /// Maximum length, in bytes, of a payment's return URL together with the provider's name, and of the URL of the
 /// provider's payment page. It keeps the order's row small. A longer URL of a payment page is not stored.
 const MAX_TEXT: usize = 2_048;
-/// Maximum size of an encrypted contact, in bytes.
-const MAX_CONTACT: usize = 1_024;
 
 pub(super) fn place(
     transaction: &mut Transaction<'_>,
@@ -51,15 +50,12 @@ pub(super) fn place(
         );
         return Err(Refusal::new(RefusalCode::UnknownBundle, detail).into());
     }
-    let contact_bytes = order
-        .contact
-        .as_ref()
-        .map(|contact| contact.sealed.len() + contact.wrapped_key.len());
-    if contact_bytes.is_some_and(|bytes| bytes > MAX_CONTACT) {
-        return Err(Refusal::new(RefusalCode::TooLarge, "the e-mail address is too long; shorten it").into());
+    if let Some(contact) = &order.contact {
+        contact::check_size(contact)?;
     }
     let now = transaction.now;
-    let expires_at = now.plus_minutes(i64::from(catalogue.definition.checkout.minutes));
+    let checkout_minutes = catalogue.definition.checkout.minutes;
+    let expires_at = now.plus_minutes(i64::from(checkout_minutes));
     let id_with = |seq| OrderId {
         venue,
         seq,
@@ -85,18 +81,29 @@ pub(super) fn place(
             secret: booking.secret,
         }),
         lines: booking.lines.len() as u16,
+        held_lines: booking
+            .lines
+            .iter()
+            .map(|line| views::line_view(&catalogue.row, line))
+            .collect(),
     };
     let others = order.others.iter().map(|venue| LegRecord {
         venue: *venue,
         booking: None,
         lines: 0,
+        held_lines: Vec::new(),
     });
+    let bundled = order.places.hold.lines.iter().filter(|_| bundle.is_some());
     let record = OrderRecord {
         secret: order.secret,
         channel: order.places.hold.channel,
         bundle: order.places.bundle.clone(),
+        bundle_units: bundled.map(|line| (line.unit.clone(), line.quantity)).collect(),
+        has_contact: order.contact.is_some(),
         created_at: now,
         expires_at,
+        checkout_minutes,
+        extensions: 0,
         status_since: now,
         state,
         legs: std::iter::once(first).chain(others).collect(),
@@ -124,13 +131,13 @@ pub(super) fn report(
     report: &Report,
     by_staff: bool,
 ) -> Result<Outcome, CommandError> {
-    let id = RecordId { venue, seq: order.seq };
-    let found = transaction.row::<OrderRecord>(id)?;
-    let found = found.filter(|found| order.venue == venue && found.secret == order.secret);
-    let record = found.cloned().ok_or_else(unknown_order)?;
+    let (id, record) = find(transaction, venue, order)?;
     let mut change = Change::new(transaction, id, record);
     change.pass_time();
     must_be_possible(&change.record, report)?;
+    if let Report::Extended { legs_until } = report {
+        change.extend(*legs_until)?;
+    }
     change.apply(report, by_staff);
     change.record_exchange(report, nonce)?;
     change.store(nonce)
@@ -207,33 +214,16 @@ pub(super) fn settle_refund(
     change.store(0)
 }
 
-pub(super) fn erase_contact(
+/// Finds an order by its id. An id with a wrong secret is refused exactly like an unknown one.
+fn find(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
-    seq: u64,
-) -> Result<Outcome, CommandError> {
-    let id = RecordId { venue, seq };
-    let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
-    *transaction.row_mut::<ContactRow>(id)? = None;
-    Change::new(transaction, id, record).store(0)
-}
-
-/// Stores a contact whose key is encrypted with a newer key of the operator.
-pub(super) fn rekey_contact(
-    transaction: &mut Transaction<'_>,
-    venue: VenueNo,
-    seq: u64,
-    contact: &Contact,
-) -> Result<Outcome, CommandError> {
-    let id = RecordId { venue, seq };
-    let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
-    // Since the router read the contact, it may have been erased, or another router may have used an even newer key.
-    let is_older =
-        |ContactRow(stored): &ContactRow| stored.sealed == contact.sealed && stored.key_number < contact.key_number;
-    if transaction.row::<ContactRow>(id)?.is_some_and(is_older) {
-        *transaction.row_mut::<ContactRow>(id)? = Some(ContactRow(contact.clone()));
-    }
-    Change::new(transaction, id, record).store(0)
+    order: OrderId,
+) -> Result<(RecordId, OrderRecord), CommandError> {
+    let id = RecordId { venue, seq: order.seq };
+    let found = transaction.row::<OrderRecord>(id)?;
+    let found = found.filter(|found| order.venue == venue && found.secret == order.secret);
+    Ok((id, found.cloned().ok_or_else(unknown_order)?))
 }
 
 fn unknown_order() -> Refusal {
@@ -289,6 +279,20 @@ impl<'a, 'b> Change<'a, 'b> {
         }
     }
 
+    /// Starts the time to pay again, together with the hold of the first leg. Refuses if that leg's places are gone.
+    fn extend(&mut self, legs_until: Timestamp) -> Result<(), CommandError> {
+        let record = &mut self.record;
+        let mut until = record.extended_until(self.transaction.now);
+        if record.legs.len() > 1 {
+            until = until.min(legs_until);
+        }
+        until = until.max(record.expires_at);
+        extend::extend(self.transaction, self.id, until)?;
+        record.expires_at = until;
+        record.extensions += 1;
+        Ok(())
+    }
+
     /// Carries out the steps of the first leg, posts the money, and stores the order. `nonce` is for the tickets of the
     /// first leg.
     fn store(mut self, nonce: u64) -> Result<Outcome, CommandError> {
@@ -300,6 +304,9 @@ impl<'a, 'b> Change<'a, 'b> {
                 round_began: now,
                 is_settled: false,
             });
+        }
+        if self.record.state.status == OrderStatus::Done {
+            self.record.legs.iter_mut().for_each(|leg| leg.held_lines.clear());
         }
         self.post_money()?;
         let Self {

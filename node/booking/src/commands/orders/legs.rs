@@ -1,8 +1,8 @@
 //! The legs of orders: bookings that are held, pinned, confirmed and returned on behalf of an order, at their own
 //! venue. [`Leg`] decides each step by the leg's state alone, so a step can be repeated or arrive late.
 
-use super::changes;
 use super::tasks::reschedule;
+use super::{changes, extend};
 use crate::catalogue::{BundleDefinition, VenueDefinition};
 use crate::command::{HoldRequest, LineRequest};
 use crate::commands::cancel;
@@ -162,6 +162,11 @@ pub(super) fn take_step(
             Some(changes::cancel(transaction, id, &requested)?)
         }
         LegStep::Exchange(exchange) => Some(changes::exchange(transaction, id, exchange)?),
+        LegStep::Quote(quote) => Some(LegReplyView::Quoted(changes::quote(transaction, id, quote)?)),
+        LegStep::Extend { until } => {
+            extend::extend(transaction, id, *until)?;
+            None
+        }
         LegStep::Acknowledge { cancellations } => {
             acknowledge(transaction, id, *cancellations)?;
             None
@@ -218,7 +223,11 @@ fn takes_place(transaction: &mut Transaction<'_>, venue: VenueNo, booking: &Book
 }
 
 /// Takes the places of an expired hold again, if all of them are free and can still be sold.
-fn hold_again(transaction: &mut Transaction<'_>, venue: VenueNo, booking: &Booking) -> Result<bool, CommandError> {
+pub(super) fn hold_again(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    booking: &Booking,
+) -> Result<bool, CommandError> {
     let catalogue = transaction.known_catalogue(venue)?;
     let mut demands: Vec<SlotDemand<'_>> = Vec::new();
     for (_, line) in booking.remaining_lines() {

@@ -5,9 +5,9 @@ use proptest::prelude::*;
 use super::{few, venue};
 use crate::command::HoldRequest;
 use crate::orders::*;
-use crate::outcome::Outcome;
+use crate::outcome::{LineView, Outcome};
 use crate::query::{Answer, DayOfPayments, Query};
-use crate::tests::codec::{booking_id, channel, line_request, refusal, text, time};
+use crate::tests::codec::{booking_id, booking_view, channel, line_request, refusal, text, time};
 
 fn order_id() -> impl Strategy<Value = OrderId> {
     booking_id().prop_map(OrderId::from)
@@ -31,6 +31,10 @@ fn places() -> impl Strategy<Value = LegPlaces> {
         hold: HoldRequest { secret, channel, lines },
         bundle,
     })
+}
+
+fn line_views() -> impl Strategy<Value = Vec<LineView>> {
+    booking_view().prop_map(|booking| booking.lines).boxed()
 }
 
 fn task() -> impl Strategy<Value = TaskId> {
@@ -64,6 +68,14 @@ fn step() -> impl Strategy<Value = LegStep> {
                 })
             ),
         any::<u16>().prop_map(|cancellations| LegStep::Acknowledge { cancellations }),
+        time().prop_map(|until| LegStep::Extend { until }),
+        (few(line_request()), any::<bool>(), prop::option::of(booking_id())).prop_map(|(lines, keeps_prices, held)| {
+            LegStep::Quote(LegQuote {
+                lines,
+                keeps_prices,
+                held,
+            })
+        }),
     ]
 }
 
@@ -157,7 +169,7 @@ fn report() -> impl Strategy<Value = Report> {
         }),
     ];
     let leg = prop_oneof![
-        (index(), booking_id(), any::<i64>(), index()).prop_map(|(leg, booking, total, lines)| Report::LegHeld {
+        (index(), booking_id(), any::<i64>(), line_views()).prop_map(|(leg, booking, total, lines)| Report::LegHeld {
             leg,
             booking,
             total,
@@ -183,6 +195,7 @@ fn report() -> impl Strategy<Value = Report> {
     let buyer = prop_oneof![
         Just(Report::ConfirmedFree),
         Just(Report::Released),
+        time().prop_map(|legs_until| Report::Extended { legs_until }),
         few((index(), few(index()))).prop_map(|legs| Report::CancellationRequested { legs }),
     ];
     prop_oneof![payment, leg, exchange, buyer]
@@ -220,6 +233,7 @@ pub(in crate::tests) fn command() -> impl Strategy<Value = OrderCommand> {
         any::<(u64, u16)>().prop_map(|(order, refund)| OrderCommand::SettleRefund { order, refund }),
         any::<u64>().prop_map(|order| OrderCommand::EraseContact { order }),
         (any::<u64>(), contact()).prop_map(|(order, contact)| OrderCommand::RekeyContact { order, contact }),
+        (order_id(), contact()).prop_map(|(order, contact)| OrderCommand::SetContact { order, contact }),
     ]
 }
 
@@ -313,15 +327,23 @@ fn fee() -> impl Strategy<Value = Fee> {
 }
 
 fn record() -> impl Strategy<Value = OrderRecord> {
-    let leg = (venue(), prop::option::of(booking_id()), any::<u16>()).prop_map(|(venue, booking, lines)| LegRecord {
-        venue,
-        booking,
-        lines,
-    });
+    let leg = (venue(), prop::option::of(booking_id()), any::<u16>(), line_views()).prop_map(
+        |(venue, booking, lines, held_lines)| LegRecord {
+            venue,
+            booking,
+            lines,
+            held_lines,
+        },
+    );
     let texts = (text(), text(), maybe_text(), maybe_text(), maybe_text());
-    let payment = (texts, any::<(bool, bool, u16, u32)>(), time(), few(fee())).prop_map(
-        |((provider, return_url, provider_id, redirect_url, transaction_id), numbers, round_began, fees)| {
-            PaymentRecord {
+    let payment = (
+        texts,
+        any::<(bool, bool, u16, u32)>(),
+        (time(), time(), time()),
+        few(fee()),
+    )
+        .prop_map(
+            |((provider, return_url, provider_id, redirect_url, transaction_id), numbers, times, fees)| PaymentRecord {
                 provider,
                 return_url,
                 own_form: numbers.0,
@@ -332,10 +354,11 @@ fn record() -> impl Strategy<Value = OrderRecord> {
                 newest_read: numbers.3,
                 round: numbers.2,
                 fees,
-                round_began,
-            }
-        },
-    );
+                round_began: times.0,
+                began_at: times.1,
+                pay_until: times.2,
+            },
+        );
     let refund =
         (maybe_text(), time(), any::<bool>()).prop_map(|(provider_id, round_began, is_settled)| RefundRecord {
             provider_id,
@@ -357,17 +380,23 @@ fn record() -> impl Strategy<Value = OrderRecord> {
     let head = (any::<(u64, u8, u32)>(), channel(), maybe_text(), state());
     let times = (time(), time(), time(), prop::option::of(time()));
     let lists = (few(leg), few(payment), few(refund), few(exchange), few(any::<u16>()));
-    (head, times, lists).prop_map(
+    let checkout = (few((text(), any::<u32>())), any::<(bool, u32, u8)>());
+    (head, times, lists, checkout).prop_map(
         |(
             ((secret, attempts, news_count), channel, bundle, state),
             (created_at, expires_at, status_since, due),
             (legs, payments, refunds, exchanges, news),
+            (bundle_units, (has_contact, checkout_minutes, extensions)),
         )| OrderRecord {
             secret,
             channel,
             bundle,
+            bundle_units,
+            has_contact,
             created_at,
             expires_at,
+            checkout_minutes,
+            extensions,
             status_since,
             state,
             legs,
@@ -403,6 +432,7 @@ fn leg_view() -> impl Strategy<Value = Box<LegView>> {
     let reply = prop_oneof![
         leg_reply().prop_map(LegReplyView::Reply),
         any::<i64>().prop_map(LegReplyView::Cancelled),
+        any::<i64>().prop_map(LegReplyView::Quoted),
         (exchange_answer(), any::<u16>()).prop_map(|(answer, lines)| LegReplyView::Exchange(answer, lines)),
         refusal().prop_map(|refusal| LegReplyView::Refused(Box::new(refusal)))
     ];
@@ -436,6 +466,8 @@ pub(in crate::tests) fn query() -> impl Strategy<Value = Query> {
         (venue(), any::<u64>()).prop_map(|(venue, seq)| Query::OrderNumber { venue, seq }),
         order_id().prop_map(|order| Query::Contact { order }),
         (venue(), any::<u64>()).prop_map(|(venue, after)| Query::Contacts { venue, after }),
+        (venue(), any::<u32>()).prop_map(|(venue, seq)| Query::ContactsByReference { venue, seq }),
+        booking_id().prop_map(|booking| Query::SignedBooking { booking }),
         (venue(), time(), any::<u32>()).prop_map(|(venue, until, limit)| Query::Tasks { venue, until, limit }),
         (venue(), few(time())).prop_map(|(venue, midnights)| Query::Payments { venue, midnights }),
     ]
@@ -458,6 +490,9 @@ pub(in crate::tests) fn answer() -> impl Strategy<Value = Answer> {
         order_view().prop_map(Answer::Order),
         prop::option::of(contact()).prop_map(Answer::Contact),
         few((any::<u64>(), contact())).prop_map(Answer::Contacts),
+        few((order_id(), contact())).prop_map(Answer::ContactsByReference),
+        (booking_view(), few(any::<Option<Vec<u8>>>()))
+            .prop_map(|(booking, payloads)| Answer::SignedBooking { booking, payloads }),
         few(due).prop_map(Answer::Tasks),
         (text(), few(day), time()).prop_map(|(currency, days, time)| Answer::Payments { currency, days, time }),
     ]

@@ -12,10 +12,11 @@ use crate::ids::VenueNo;
 use crate::keys::{Table, venue_of};
 use crate::ledger::{Account, JournalEntry};
 use crate::orders::{
-    Contact, ExchangeAnswer, Instruction, LegPlaces, LegReply, LegStep, NewLeg, NewOrder, NewPayment, OrderCommand,
-    OrderId, OrderView, PaymentState, RefundAnswer, RefundState, Report, TaskId,
+    Contact, ExchangeAnswer, Instruction, LegPlaces, LegQuote, LegReply, LegStep, NewLeg, NewOrder, NewPayment,
+    OrderCommand, OrderId, OrderView, PaymentState, RefundAnswer, RefundState, Report, TaskId,
 };
 use crate::query::{Answer, Query};
+use crate::reference::ParsedReference;
 use crate::state::decode_row;
 use crate::time::Timestamp;
 
@@ -98,6 +99,18 @@ impl World {
                     .expect("the leg has a booking");
                 Some((booking.venue, OrderCommand::Leg { booking, step }, None))
             }
+            "extend-leg" => leg(LegStep::Extend {
+                until: instant(words[1]),
+            }),
+            "quote" => leg(LegStep::Quote(LegQuote {
+                lines: lines(&words[1..]),
+                keeps_prices: self.orders[order_name].order.bundle.is_some(),
+                held: None,
+            })),
+            "set-contact" => at_home(OrderCommand::SetContact {
+                order,
+                contact: sealed_contact(words[1]),
+            }),
             "acknowledge" => leg(LegStep::Acknowledge {
                 cancellations: index(1),
             }),
@@ -149,7 +162,7 @@ impl World {
                     leg: index(0),
                     booking,
                     total: view.total,
-                    lines: view.lines.len() as u16,
+                    lines: view.lines,
                 }
             }
             "pay" => Report::PaymentRequested(NewPayment {
@@ -202,6 +215,9 @@ impl World {
                     "returned" => LegReply::Returned,
                     other => panic!("no answer of a leg: {other}"),
                 },
+            },
+            "extended" => Report::Extended {
+                legs_until: words.first().map_or(Timestamp(0), |time| instant(time)),
             },
             "release" => Report::Released,
             "cancel" => {
@@ -345,12 +361,34 @@ impl World {
             }
             "contact?" => {
                 let order = self.order(name);
-                match self.answer(&Query::Contact { order }) {
+                let answer = self.answer(&Query::Contact { order });
+                if let Answer::Order(view) = self.answer(&Query::Order { order }) {
+                    assert_eq!(view.order.has_contact, matches!(answer, Answer::Contact(Some(_))));
+                }
+                match answer {
                     Answer::Contact(Some(contact)) => {
                         writeln!(output, "sealed with key {}", contact.key_number).unwrap();
                     }
                     Answer::Contact(None) => output.push_str("no contact\n"),
                     _ => output.push_str("not found\n"),
+                }
+            }
+            "lost?" => {
+                let view = &self.orders[name];
+                let query = Query::ContactsByReference {
+                    venue: view.id.venue,
+                    seq: ParsedReference::read(&view.reference).unwrap().seq(),
+                };
+                let Answer::ContactsByReference(found) = self.answer(&query) else {
+                    panic!("no contacts")
+                };
+                if found.is_empty() {
+                    output.push_str("not found\n");
+                }
+                for (order, contact) in found {
+                    assert_eq!(order, view.id);
+                    let address: String = contact.sealed.iter().rev().map(|byte| char::from(*byte)).collect();
+                    writeln!(output, "found, with the contact {address}").unwrap();
                 }
             }
             "tasks?" => {

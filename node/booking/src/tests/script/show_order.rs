@@ -35,6 +35,9 @@ pub(super) fn show_order(output: &mut String, view: &OrderView) {
     if state.status == OrderStatus::Open {
         write!(output, ", until {}", record.expires_at.to_rfc3339(view.offset_minutes)).unwrap();
     }
+    if record.extensions > 0 {
+        write!(output, ", extensions: {}", record.extensions).unwrap();
+    }
     output.push('\n');
     for (index, (leg, known)) in state.legs.iter().zip(&record.legs).enumerate() {
         write!(
@@ -171,6 +174,7 @@ pub(super) fn show_leg(output: &mut String, view: &LegView) {
             write!(output, "not exchanged, because it costs {due} more: ").unwrap();
         }
         Some(LegReplyView::Exchange(ExchangeAnswer::Refused, _)) => write!(output, "not exchanged: ").unwrap(),
+        Some(LegReplyView::Quoted(difference)) => write!(output, "would cost {difference:+}: ").unwrap(),
         Some(LegReplyView::Refused(refusal)) => {
             write!(output, "refused, {}: {}: ", refusal.code.as_str(), refusal.detail).unwrap();
         }

@@ -2,6 +2,7 @@
 //! orders late, twice or out of order. At the end of the walk everything arrives, and enough time passes. Then each
 //! order has all its tickets or none, and the buyer has paid for exactly those.
 
+mod extend;
 mod settle;
 
 use std::collections::btree_map::Entry;
@@ -13,7 +14,7 @@ use super::{OTHER, VENUE, Walk};
 use crate::command::{Channel, Command, HoldRequest, Operation, Visits};
 use crate::ids::{BookingId, VenueNo};
 use crate::orders::{
-    Attention, DueTask, Instruction, Leg, LegPlaces, LegReply, LegStep, LegView, NewLeg, NewOrder, NewPayment,
+    Attention, Contact, DueTask, Instruction, Leg, LegPlaces, LegReply, LegStep, LegView, NewLeg, NewOrder, NewPayment,
     OrderCommand, OrderId, OrderRecord, OrderStatus, OrderView, PaymentState, RefundAnswer, RefundState, Report,
 };
 use crate::outcome::{BookingView, Outcome};
@@ -132,6 +133,15 @@ impl Walk {
                 let lines = requests(&[(slot, 0, quantity), (slot, 1, 1)]);
                 let leg = (choice / 32 % 2) as u16;
                 return self.report(id, Report::ExchangeRequested { leg, lines });
+            }
+            17..=19 => return self.begin_extension(id),
+            20 => {
+                let contact = Contact {
+                    sealed: choice.to_be_bytes().to_vec(),
+                    wrapped_key: vec![7; 32],
+                    key_number: 1,
+                };
+                return self.send(id.venue, OrderCommand::SetContact { order: id, contact });
             }
             _ => {
                 let leg = (choice / 32 % 2) as u16;
@@ -374,11 +384,18 @@ impl Walk {
                     leg: *leg,
                     booking: view.id,
                     total: view.total,
-                    lines: view.lines.len() as u16,
+                    lines: view.lines.clone(),
                 };
                 self.report(*order, held);
             }
             (OrderCommand::HoldLeg(NewLeg { order, .. }), Outcome::Refused(_)) => self.report(*order, Report::Released),
+            (
+                OrderCommand::Leg {
+                    step: LegStep::Extend { until },
+                    ..
+                },
+                outcome,
+            ) => self.leg_extended(*until, outcome),
             (OrderCommand::Leg { step, .. }, Outcome::Leg(view)) => {
                 if let Some(reply) = &view.reply {
                     self.report(view.order, step.report(view.leg, reply));
@@ -392,6 +409,9 @@ impl Walk {
             }
             (OrderCommand::Claim { .. }, Outcome::Leg(view)) => self.look_after_leg(view),
             (OrderCommand::Report { report, .. }, Outcome::Order(view)) => {
+                if let Report::Extended { .. } = report {
+                    self.check_extension(view);
+                }
                 if let Report::VenueCancelled { leg, number, .. } = report {
                     let cancellations = number + 1;
                     self.send_step(view.id, &view.order, *leg, LegStep::Acknowledge { cancellations });
@@ -415,6 +435,7 @@ impl Walk {
                     Report::PaymentRequested(_)
                         | Report::ConfirmedFree
                         | Report::Released
+                        | Report::Extended { .. }
                         | Report::CancellationRequested { .. }
                         | Report::ExchangeRequested { .. }
                 );

@@ -51,7 +51,7 @@ pub(super) enum Step {
     Later(i64),
     /// Lines of the first leg; the number chooses the venues.
     Order(Vec<(u8, u8, u32)>, Channel, u8),
-    /// The buyer of an order pays, confirms, releases or cancels.
+    /// The buyer of an order pays, confirms, releases, cancels, extends, or sets a contact.
     Buy(usize, u8),
     /// A worker follows one of the order's instructions.
     Work(usize, usize),
@@ -75,7 +75,7 @@ fn order_steps() -> impl Strategy<Value = Step> {
     prop_oneof![
         4 => (prop::collection::vec(line, 1..3), channel, 0..3u8)
             .prop_map(|(lines, channel, venues)| Step::Order(lines, channel, venues)),
-        8 => (choice(), 0..17u8).prop_map(|(choice, action)| Step::Buy(choice, action)),
+        10 => (choice(), 0..21u8).prop_map(|(choice, action)| Step::Buy(choice, action)),
         8 => (choice(), choice()).prop_map(|(choice, step)| Step::Work(choice, step)),
         14 => (choice(), prop::bool::weighted(0.2)).prop_map(|(choice, again)| Step::Deliver(choice, again)),
         2 => choice().prop_map(Step::Claim),

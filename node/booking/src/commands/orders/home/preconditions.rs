@@ -1,7 +1,7 @@
 //! Checks whether an order's state allows a request of the buyer or of staff, before the request changes anything.
 
 use super::MAX_TEXT;
-use crate::orders::{Cancellation, CancellationState, OrderRecord, OrderStatus, Report};
+use crate::orders::{Cancellation, CancellationState, MAX_EXTENSIONS, OrderRecord, OrderStatus, Report};
 use crate::outcome::{Refusal, RefusalCode};
 
 /// Maximum number of payments that a buyer can begin for one order.
@@ -71,6 +71,25 @@ pub(super) fn must_be_possible(order: &OrderRecord, report: &Report) -> Result<(
             ),
             Lapsed | Aborting | Aborted => refuse(RefusalCode::HoldExpired, "the order has expired; place a new one"),
             _ => Ok(()),
+        },
+        Report::Extended { .. } => match state.status {
+            Open if !state.can_be_paid() => refuse(
+                RefusalCode::OrderState,
+                "a museum has not held its places yet; repeat the request that placed the order",
+            ),
+            Open if order.extensions_left() == 0 => refuse(
+                RefusalCode::ExtendLimit,
+                &format!("the order was extended {MAX_EXTENSIONS} times already; pay it or release it"),
+            ),
+            Open => Ok(()),
+            Lapsed | Aborting | Aborted => refuse(
+                RefusalCode::OrderState,
+                "the order has expired or was released; place a new one",
+            ),
+            Pinning | Capturing | Committed | Done => refuse(
+                RefusalCode::OrderState,
+                "the order is paid already, and needs no more time; confirm it to get the tickets",
+            ),
         },
         Report::Released => match state.status {
             Pinning | Capturing => refuse(

@@ -28,7 +28,8 @@ impl Change<'_, '_> {
                     && known.venue == booking.venue
                 {
                     known.booking = Some(*booking);
-                    known.lines = *lines;
+                    known.lines = lines.len() as u16;
+                    known.held_lines.clone_from(lines);
                 }
                 Event::LegHeld {
                     leg: *leg,
@@ -40,10 +41,14 @@ impl Change<'_, '_> {
                 return_url,
                 own_form,
             }) => {
+                let exchange = record.state.unpaid_exchange();
+                let unpaid = exchange.and_then(|exchange| record.exchanges.get(usize::from(exchange)));
                 record.payments.push(PaymentRecord {
                     provider: provider.clone(),
                     return_url: return_url.clone(),
                     own_form: *own_form,
+                    began_at: now,
+                    pay_until: unpaid.map_or(record.expires_at, |exchange| exchange.expires_at),
                     provider_id: None,
                     redirect_url: None,
                     transaction_id: None,
@@ -53,7 +58,6 @@ impl Change<'_, '_> {
                     round_began: now,
                     fees: Vec::new(),
                 });
-                let exchange = record.state.unpaid_exchange();
                 Event::PaymentRequested {
                     amount: match exchange {
                         Some(exchange) => record.state.exchanges[usize::from(exchange)].due,
@@ -200,6 +204,8 @@ impl Change<'_, '_> {
                     answer: *answer,
                 }
             }
+            // `Change::extend` has moved the deadline. The state stays the same.
+            Report::Extended { .. } => return,
             Report::CaptureDeclined { payment } => Event::CaptureDeclined { payment: *payment },
             Report::ConfirmedFree => Event::ConfirmedFree,
             Report::LegAnswered { leg, reply } => Event::LegAnswered {

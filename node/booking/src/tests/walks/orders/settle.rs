@@ -36,10 +36,12 @@ pub(in crate::tests::walks) enum Ending {
     ExchangePaid,
     /// The venue refused, or the buyer did not pay.
     ExchangeVoid,
+    /// At two venues, to a later deadline.
+    Extended,
 }
 
 impl Ending {
-    pub(in crate::tests::walks) const ALL: [Self; 9] = [
+    pub(in crate::tests::walks) const ALL: [Self; 10] = [
         Self::Done,
         Self::Aborted,
         Self::UnusedPaymentRefunded,
@@ -49,6 +51,7 @@ impl Ending {
         Self::Exchanged,
         Self::ExchangePaid,
         Self::ExchangeVoid,
+        Self::Extended,
     ];
 
     fn of(order: &Order) -> Vec<Self> {

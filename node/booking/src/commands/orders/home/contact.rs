@@ -1,0 +1,75 @@
+//! Sets, erases and rekeys the buyer's contact of an order. Routers encrypt a contact, so nodes see only its size.
+
+use super::{Change, find, unknown_order};
+use crate::ids::VenueNo;
+use crate::inventory::{CommandError, Transaction};
+use crate::orders::{Contact, OrderId, OrderRecord};
+use crate::outcome::{Outcome, Refusal, RefusalCode};
+use crate::state::{ContactRow, RecordId};
+
+/// Maximum size of an encrypted contact, in bytes.
+const MAX_CONTACT: usize = 1_024;
+
+pub(super) fn check_size(contact: &Contact) -> Result<(), Refusal> {
+    if contact.sealed.len() + contact.wrapped_key.len() > MAX_CONTACT {
+        return Err(Refusal::new(
+            RefusalCode::TooLarge,
+            "the e-mail address is too long; shorten it",
+        ));
+    }
+    Ok(())
+}
+
+/// Sets or replaces the contact, in every state of the order.
+pub(in crate::commands::orders) fn set(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    order: OrderId,
+    contact: &Contact,
+) -> Result<Outcome, CommandError> {
+    let (id, record) = find(transaction, venue, order)?;
+    check_size(contact)?;
+    *transaction.row_mut::<ContactRow>(id)? = Some(ContactRow(contact.clone()));
+    store(transaction, id, record, true)
+}
+
+pub(in crate::commands::orders) fn erase(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    seq: u64,
+) -> Result<Outcome, CommandError> {
+    let id = RecordId { venue, seq };
+    let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
+    *transaction.row_mut::<ContactRow>(id)? = None;
+    store(transaction, id, record, false)
+}
+
+/// Stores a contact whose key is encrypted with a newer key of the operator.
+pub(in crate::commands::orders) fn rekey(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    seq: u64,
+    contact: &Contact,
+) -> Result<Outcome, CommandError> {
+    let id = RecordId { venue, seq };
+    let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
+    // Since the router read the contact, it may have been erased or replaced, or another router may have used an even
+    // newer key.
+    let is_older =
+        |ContactRow(stored): &ContactRow| stored.sealed == contact.sealed && stored.key_number < contact.key_number;
+    if transaction.row::<ContactRow>(id)?.is_some_and(is_older) {
+        *transaction.row_mut::<ContactRow>(id)? = Some(ContactRow(contact.clone()));
+    }
+    Change::new(transaction, id, record).store(0)
+}
+
+fn store(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    record: OrderRecord,
+    has_contact: bool,
+) -> Result<Outcome, CommandError> {
+    // Set before the change begins: a contact is no progress of the order, and must not postpone its task.
+    let record = OrderRecord { has_contact, ..record };
+    Change::new(transaction, id, record).store(0)
+}
