@@ -1,6 +1,6 @@
 //! Validates the e-mail addresses and languages of buyers, and encrypts them before they become part of a command for
-//! the cluster. The route that places orders calls [`Contacts::seal`]. [`Contacts::open`] is for sending mails to
-//! buyers, which no router does yet.
+//! the cluster. The routes that place orders and set contacts call [`Contacts::seal`] and [`Contacts::seal_at`].
+//! The lookup of lost tickets calls [`Contacts::open`], and compares addresses by their [`address_digest`].
 //!
 //! `rotunda_contacts` does the encryption, with the keys in the file that the setting `contact_keys_file` names. A
 //! router without valid keys starts and sells tickets. It refuses only orders with an e-mail address.
@@ -15,9 +15,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
+use icu_normalizer::DecomposingNormalizerBorrowed;
 use rotunda_booking::catalogue::language;
 use rotunda_booking::orders::Contact;
 use rotunda_contacts::ContactKeys;
+use sha2::{Digest, Sha256};
 
 use crate::api::body::invalid_field;
 use crate::api::error::{Code, Problem};
@@ -70,23 +72,35 @@ impl Contacts {
     /// If the address or the language is invalid, at `/contact/email` or `/contact/language`. If this router has no
     /// valid keys: [`Code::ContactsUnavailable`].
     pub fn seal(&self, email: &str, language: &str) -> Result<Contact, Problem> {
-        let address = address::parse(email).map_err(|problem| invalid_field("/contact/email", problem))?;
+        self.seal_at("/contact", email, language)
+    }
+
+    /// Like [`Contacts::seal`], for a request that has `email` and `language` in the object at the pointer `at`.
+    ///
+    /// # Errors
+    /// As for [`Contacts::seal`].
+    pub fn seal_at(&self, at: &str, email: &str, language: &str) -> Result<Contact, Problem> {
+        let address = address::parse(email).map_err(|problem| invalid_field(format!("{at}/email"), problem))?;
         let contact = OpenedContact {
             address: address.to_owned(),
-            language: parse_language(language).map_err(|problem| invalid_field("/contact/language", problem))?,
+            language: parse_language(language).map_err(|problem| invalid_field(format!("{at}/language"), problem))?,
         };
-        let unavailable = |detail: &'static str| {
-            Problem::new(Code::ContactsUnavailable, detail).issue("/contact/email", "leave out `contact`")
+        let (remedy, issue) = match at {
+            "" => ("The order can be paid without an address.", "it cannot be stored now"),
+            _ => ("Send the order without `contact`.", "leave out `contact`"),
+        };
+        let unavailable = |reason: &str| {
+            Problem::new(Code::ContactsUnavailable, format!("{reason} {remedy}")).issue(format!("{at}/email"), issue)
         };
         let keys = self.keys.load();
         let Some(keys) = keys.as_ref() else {
             return Err(unavailable(match self.file {
-                None => "This router's setting `contact_keys_file` is missing. Send the order without `contact`.",
-                Some(_) => "This router's contact keys are invalid. Send the order without `contact`.",
+                None => "This router's setting `contact_keys_file` is missing.",
+                Some(_) => "This router's contact keys are invalid.",
             }));
         };
         keys.seal(&contact)
-            .map_err(|_| unavailable("This machine provides no random numbers. Send the order without `contact`."))
+            .map_err(|_| unavailable("This machine provides no random numbers."))
     }
 
     /// Decrypts a contact. `None` if the operator has deleted its key, if this router's file is older than the key, or
@@ -101,6 +115,15 @@ impl Contacts {
     pub fn keys(&self) -> Option<Arc<ContactKeys>> {
         self.keys.load_full()
     }
+}
+
+/// A digest for comparing addresses in constant time. It ignores surrounding white space, case, and the forms in which
+/// Unicode can write the same character. `None` if the text is not an address.
+pub(crate) fn address_digest(text: &str) -> Option<[u8; 32]> {
+    let address = DecomposingNormalizerBorrowed::new_nfkd().normalize(address::trim(text));
+    address
+        .contains('@')
+        .then(|| Sha256::digest(address.to_lowercase()).into())
 }
 
 /// The canonical spelling of a language tag.

@@ -34,6 +34,7 @@ use crate::connections::accept::Acceptor;
 use crate::connections::limit::ConnectionLimit;
 use crate::contacts::Contacts;
 use crate::cors::Cors;
+use crate::limits::guesses::Guesses;
 use crate::limits::in_flight::InFlight;
 use crate::limits::memory_budget::MemoryBudget;
 use crate::limits::rate_limit::{Limits, QuotaSettings};
@@ -78,6 +79,8 @@ pub struct RouterState {
     pub(crate) cors: Cors,
     /// Places that are held and not paid, by client address.
     pub(crate) unpaid_holds: UnpaidHolds,
+    /// Failed lookups of orders.
+    pub(crate) guesses: Guesses,
     /// The quotas in force. Replaced as a whole by [`RouterState::set_quotas`] and
     /// [`RouterState::refresh_cluster_quotas`].
     pub(crate) limits: ArcSwap<Limits>,
@@ -175,6 +178,7 @@ impl RouterState {
             forwarded_hops: config.forwarded_hops,
             cors: Cors::new(&config.allowed_origin),
             unpaid_holds: UnpaidHolds::new(config.max_held_per_address),
+            guesses: Guesses::default(),
             limits: ArcSwap::from_pointee(Limits::new(&config.into(), &Arc::default(), None)),
             quota_settings: Mutex::new(config.into()),
             metrics: Metrics::new(config.max_in_flight),

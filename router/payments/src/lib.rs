@@ -22,6 +22,7 @@ mod money;
 mod mutant;
 pub mod payment;
 pub mod provider;
+pub mod return_code;
 mod secret;
 pub mod settings;
 pub mod statement;

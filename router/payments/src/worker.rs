@@ -13,6 +13,7 @@
 //! The module uses the cluster through the trait [`Cluster`], so that routers, tests and the simulator run the same
 //! code.
 
+mod extend;
 mod legs;
 mod payments;
 mod reconcile;

@@ -7,12 +7,17 @@
 pub(super) mod attention;
 pub(super) mod cancel;
 pub(super) mod contact;
+pub(super) mod extend;
+pub(super) mod lookup;
 pub(super) mod payments;
 pub(super) mod place;
 pub(super) mod rebook;
 pub(super) mod reconcile;
+mod refund_terms;
 mod request;
 mod view;
+
+use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::response::Response;
@@ -22,24 +27,41 @@ use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::BookingId;
 use rotunda_booking::orders::{ExchangeState, OrderCommand, OrderId, OrderStatus, OrderView, Report};
-use rotunda_booking::outcome::{BookingView, Outcome};
+use rotunda_booking::outcome::Outcome;
 use rotunda_booking::query::{Answer, Query};
+use rotunda_booking::ticket_key;
+use rotunda_booking::time::Timestamp;
 use rotunda_payments::worker::{ClusterError, Reads};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::ORDERS;
 
-use self::view::Order;
+use self::view::{Order, SoldLeg};
 use super::bookings::EmptyBody;
 use super::call::{Call, PathParams, invalid_parameter, json, no_store, unavailable};
 use super::error::{Code, Problem, ProblemBody};
 use super::{body, booking_reference};
 
-/// Removes an order that is not open any more, and holds for exchanges that have ended, from the caller's unpaid holds.
+/// The time now, for comparison with the order's times. Log time stands still while a shard is idle, and after a jump of
+/// a node's clock it is ahead of this router's.
+fn now(call: &Call, order: &OrderView) -> Timestamp {
+    order.time.max(call.state.backend.now())
+}
+
+/// The time that an open order has left.
+fn time_left(call: &Call, order: &OrderView) -> Duration {
+    let left = order.order.expires_at.0.saturating_sub(now(call, order).0);
+    Duration::from_millis(u64::try_from(left).unwrap_or_default())
+}
+
+/// Updates the caller's unpaid holds: an extended order counts until its new deadline. An order that is not open any
+/// more, and holds for exchanges that have ended, are removed.
 fn count_hold(call: &Call, order: &OrderView) {
-    if order.order.state.status != OrderStatus::Open
-        && let Some(booking) = order.order.legs.first().and_then(|leg| leg.booking)
-    {
-        call.state.unpaid_holds.end(booking);
+    if let Some(booking) = order.order.legs.first().and_then(|leg| leg.booking) {
+        if order.order.state.status != OrderStatus::Open {
+            call.state.unpaid_holds.end(booking);
+        } else if order.order.extensions > 0 {
+            call.state.unpaid_holds.set_time_left(booking, time_left(call, order));
+        }
     }
     let exchanges = order.order.state.exchanges.iter().zip(&order.order.exchanges);
     let ended = exchanges.filter(|(exchange, _)| exchange.state >= ExchangeState::Done);
@@ -212,15 +234,22 @@ fn cluster_problem(error: ClusterError) -> Problem {
     )
 }
 
-/// The bookings of an order at all museums that hold places, with the ids of the venues.
-async fn read_bookings(call: &Call, order: &OrderView) -> Result<Vec<(String, BookingView)>, Problem> {
+/// The bookings of an order at all museums that hold places, with the QR codes of their tickets.
+async fn read_bookings(call: &Call, order: &OrderView) -> Result<Vec<SoldLeg>, Problem> {
     let read = |booking| async move {
-        let venue = home_of(call, OrderId::from(booking))?;
         // Without the check of the token's venues: a caller who may change the order may see all its bookings.
-        let query = Query::Booking { booking };
+        let query = Query::SignedBooking { booking };
         let answered = call.state.backend.query(&query, None, call.deadline).await;
         Ok::<_, Problem>(match answered.map_err(|error| call.query_problem(error))?.answer {
-            Answer::Booking(view) => Some((venue.slug, view)),
+            Answer::SignedBooking { booking, payloads } => {
+                let codes = payloads
+                    .iter()
+                    .map(|payload| payload.as_deref().map(ticket_key::to_text));
+                Some(SoldLeg {
+                    booking,
+                    codes: codes.collect(),
+                })
+            }
             _ => None,
         })
     };
@@ -242,7 +271,8 @@ async fn respond(call: &Call, status: StatusCode, order: &OrderView) -> Result<R
     } else {
         Vec::new()
     };
-    Ok(no_store(json(status, &Order::new(call, order, &bookings))))
+    let body = Order::new(call, order, &bookings, now(call, order));
+    Ok(no_store(json(status, &body)))
 }
 
 /// The response while a museum or the provider has not finished yet: 202 with `Retry-After`.

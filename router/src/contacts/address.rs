@@ -13,9 +13,9 @@ const SPECIAL: &[char] = &['(', ')', '<', '>', '[', ']', ':', ';', ',', '\\', '"
 /// # Errors
 /// What to correct, without quoting the address.
 pub(super) fn parse(text: &str) -> Result<&str, &'static str> {
-    let address = text.trim_matches(|c: char| c.is_whitespace() || is_invisible(c));
+    let address = trim(text);
     if address.is_empty() {
-        return Err("the address is empty; write one such as anna@example.org, or leave out `contact`");
+        return Err("the address is empty; write one such as anna@example.org");
     }
     if address.len() > MAX_ADDRESS {
         return Err("the address is longer than 254 bytes; write one address only");
@@ -37,6 +37,11 @@ pub(super) fn parse(text: &str) -> Result<&str, &'static str> {
         return Err("the part after the @ is not a domain, such as example.org");
     }
     Ok(address)
+}
+
+/// The text without surrounding white space and invisible marks.
+pub(super) fn trim(text: &str) -> &str {
+    text.trim_matches(|c: char| c.is_whitespace() || is_invisible(c))
 }
 
 /// Whether this looks like a public domain: at least two labels, and not an IP address.

@@ -8,7 +8,8 @@
 //!
 //! Routers do not exchange these counts: each counts the holds that it sent. Behind two routers an address may
 //! therefore hold twice as many places. A hold that was paid through another router counts until it would have expired,
-//! or until this router reads the booking.
+//! or until this router reads the booking. A router that extends an order counts it from then on, because the router
+//! that placed it may never learn of the extension.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -175,6 +176,17 @@ impl UnpaidHolds {
         if let Some(hold) = key.and_then(|key| table.holds.get_mut(&key)) {
             hold.until = Instant::now() + hold.hold_time;
         }
+    }
+
+    /// Sets the time that a hold has left, and returns whether the hold is in the table.
+    pub(crate) fn set_time_left(&self, booking: BookingId, left: Duration) -> bool {
+        if self.limit == u64::MAX {
+            return false;
+        }
+        let mut table = self.table.lock();
+        let key = table.bookings.get(&booking).copied();
+        let hold = key.and_then(|key| table.holds.get_mut(&key));
+        hold.map(|hold| hold.until = Instant::now() + left).is_some()
     }
 
     /// Removes expired holds. Called every second.

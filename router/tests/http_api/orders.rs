@@ -1,6 +1,10 @@
 //! Tests of orders that golden scripts cannot express: lost responses at every step, retries, and callers who exceed
 //! their limits.
 
+mod extend;
+mod lookup;
+mod view;
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;

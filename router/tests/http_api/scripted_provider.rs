@@ -38,6 +38,8 @@ struct Book {
 struct Known {
     id: PaymentId,
     round: u32,
+    /// The return address, and until when the buyer can pay.
+    page: (String, Timestamp),
     amount: Money,
     state: PaymentState,
     refunds: Vec<Refund>,
@@ -49,6 +51,11 @@ impl ScriptedProvider {
     /// orders, from 1.
     pub(crate) fn set(&self, number: usize, state: PaymentState) {
         self.0.lock().payments[number - 1].state = state;
+    }
+
+    /// The return address of a payment, and until when the buyer can make it.
+    pub(crate) fn page(&self, number: usize) -> (String, Timestamp) {
+        self.0.lock().payments[number - 1].page.clone()
     }
 
     /// Adds a dispute to a payment, as when the buyer disputes it at the bank.
@@ -126,10 +133,12 @@ impl Provider for ScriptedProvider {
     fn create<'a>(&'a self, payment: &'a NewPayment, attempt: Attempt) -> Answer<'a, CreatedPayment> {
         let created = self.answer(|book| {
             let is_same = |known: &Known| known.id == payment.id && known.round == attempt.round;
+            let page = (payment.return_url.clone(), payment.expires_at);
             let index = book.payments.iter().position(is_same).unwrap_or_else(|| {
                 book.payments.push(Known {
                     id: payment.id.clone(),
                     round: attempt.round,
+                    page: page.clone(),
                     amount: payment.amount,
                     state: PaymentState::Open,
                     refunds: Vec::new(),
@@ -137,6 +146,10 @@ impl Provider for ScriptedProvider {
                 });
                 book.payments.len() - 1
             });
+            if book.payments[index].page != page {
+                let reason = "the idempotency key was used with other parameters".to_owned();
+                return Err(ProviderError::Refused { reason });
+            }
             let number = index + 1;
             let is_hosted = payment.front_end == FrontEnd::Hosted;
             Ok(CreatedPayment {

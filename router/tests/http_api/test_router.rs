@@ -135,6 +135,19 @@ impl TestRouter {
         router.import_catalogue().await
     }
 
+    /// Like [`TestRouter::with_orders`], with a key for buyers' e-mail addresses.
+    pub(crate) async fn with_contact_keys() -> Self {
+        // The router reads the file when it starts.
+        let folder = tempfile::tempdir().unwrap();
+        let keys = folder.path().join("contact-keys");
+        rotunda_contacts::key_file::add_key(&keys, "2026-11-22").unwrap();
+        let settings = Config {
+            contact_keys_file: Some(keys),
+            ..config()
+        };
+        Self::with_orders(settings).await
+    }
+
     async fn import_catalogue(self) -> Self {
         let router = self;
         let answer = router

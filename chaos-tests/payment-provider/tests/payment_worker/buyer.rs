@@ -70,7 +70,7 @@ impl World {
                     leg,
                     booking: booking.id,
                     total: booking.total,
-                    lines: booking.lines.len() as u16,
+                    lines: booking.lines,
                 },
                 _ => Report::Released,
             };

@@ -23,6 +23,7 @@ use crate::payment::{
     PaymentState as ProviderState, Refund, RefundState as ProviderRefundState,
 };
 use crate::provider::Provider;
+use crate::return_code::{PAGE_MINUTES, PLACEHOLDER, ReturnCode};
 
 /// The order's number at payment providers: the number of its home, its sequence number there, and a digest of its
 /// secret. Unlike the order's id, this number authorizes nothing. The digest makes the number unique among all clusters
@@ -136,12 +137,13 @@ impl Worker {
     }
 
     async fn create_at_provider(&self, order: &OrderView, known: &Known<'_>) -> Result<CreatedPayment, ProviderError> {
+        let code = ReturnCode::new(order.id, known.record.began_at);
         let payment = NewPayment {
             id: known.id.clone(),
             amount: known.amount,
             description: format!("Order {}", order.reference),
-            expires_at: self::pay_until(&order.order, known.id.number),
-            return_url: known.record.return_url.clone(),
+            expires_at: pay_until(known.record),
+            return_url: known.record.return_url.replace(PLACEHOLDER, &code.to_string()),
             front_end: match known.record.own_form {
                 true => FrontEnd::Own,
                 false => FrontEnd::Hosted,
@@ -396,11 +398,13 @@ impl Worker {
     }
 }
 
-/// Until when the buyer can make a payment. The number counts from 1.
-fn pay_until(order: &OrderRecord, number: u32) -> Timestamp {
-    let payment = order.state.payments.get(number as usize - 1);
-    let exchange = payment.and_then(|payment| order.exchanges.get(usize::from(payment.exchange?)));
-    exchange.map_or(order.expires_at, |exchange| exchange.expires_at)
+/// Until when the buyer can make a payment.
+fn pay_until(payment: &PaymentRecord) -> Timestamp {
+    if payment.return_url.contains(PLACEHOLDER) {
+        payment.pay_until.min(payment.began_at.plus_minutes(PAGE_MINUTES))
+    } else {
+        payment.pay_until
+    }
 }
 
 /// The text by which a refund is found again at the provider.

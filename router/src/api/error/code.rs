@@ -176,8 +176,8 @@ codes! {
         "The request has more lines or places, or a higher total, than one booking may have."
         "Split it into several bookings.";
     ExtendLimit "extend_limit" 409 Conflict false "Extended as often as it may be"
-        "The hold was already extended as often as a hold may be."
-        "Confirm or release the hold.";
+        "The hold or order was already extended as often as it may be: a hold three times, an order ten times."
+        "Confirm or release it.";
     CatalogueConflict "catalogue_conflict" 409 Conflict false "The catalogue contradicts what is stored"
         "The file would change something that existing bookings depend on, such as the currency or the time zone of a \
          venue."
@@ -222,8 +222,8 @@ codes! {
         "The venue gives tickets only to buyers who have paid, or the order is not paid yet."
         "Place an order with POST /v1/orders, and create a payment for it.";
     UnknownOrder "unknown_order" 404 ClientError false "No such order"
-        "No order has this id."
-        "Copy the whole id from the response that placed the order.";
+        "No order has this id, or matches the lookup."
+        "Copy the whole id from the response that placed the order. For a lookup, check the reference and the address.";
     OrderState "order_state" 409 Conflict false "Not possible in this state"
         "The state of the order does not allow the request, for example because it is paid already."
         "Read the order with GET /v1/orders/{order}; `detail` says what is possible.";
@@ -331,8 +331,8 @@ codes! {
         "The request's body did not arrive in time."
         "Send the request again, with the same Idempotency-Key.";
     RateLimited "rate_limited" 429 Quota true "Quota used up"
-        "The caller's address or token has used up its quota of requests, or the address holds the maximum number of \
-         unpaid places."
+        "The caller's address or token has used up its quota of requests, the address holds the maximum number of \
+         unpaid places, or too many lookups of orders have failed."
         "Wait for the number of seconds in `Retry-After`.";
     VenueRateLimited "venue_rate_limited" 429 Quota true "Too much is asked of this venue"
         "All callers together have used up the venue's quota of requests."

@@ -89,7 +89,7 @@ pub(crate) async fn cancel(
     let mut refused = (own.start..).zip(own_cancellations).filter(|(_, cancellation)| {
         let booking = bookings.get(usize::from(cancellation.leg));
         cancellation.state == CancellationState::Void
-            && !booking.is_some_and(|(_, booking)| was_cancelled(booking, cancellation))
+            && !booking.is_some_and(|sold| was_cancelled(&sold.booking, cancellation))
     });
     if let Some((index, _)) = refused.next() {
         let mut refusals = driven.refusals.into_iter();

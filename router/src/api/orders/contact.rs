@@ -1,19 +1,52 @@
-//! Erases a buyer's contact, and moves contacts to the operator's newest key.
+//! Sets and erases a buyer's contact, and moves contacts to the operator's newest key.
 
+use axum::body::Bytes;
 use axum::response::Response;
 use futures::future::try_join_all;
 use http::StatusCode;
 use rotunda_booking::command::{Command, Operation};
+use rotunda_booking::ids::CommandKey;
 use rotunda_booking::orders::{OrderCommand, OrderId};
 use rotunda_booking::query::{Answer, MAX_CONTACTS, Query};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::request::ContactRequest;
 use super::view::Order;
-use super::{apply, find, must_be_upgraded, respond};
+use super::{apply, find, find_id, must_be_upgraded, respond};
 use crate::api::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
 use crate::api::error::{Code, Problem, ProblemBody};
-use crate::api::paging;
+use crate::api::{body, paging};
+
+/// Set the buyer's contact.
+///
+/// Sets or replaces the e-mail address, in every state of the order. It is stored encrypted, and no response contains
+/// it. With the address and the order's reference, the buyer can find lost tickets: `POST /v1/order-lookups`.
+#[utoipa::path(
+    put, path = "/v1/orders/{order}/contact", tag = "orders", request_body = ContactRequest,
+    params(("order" = String, Path, description = "Order id. Staff may also use the reference")),
+    responses(
+        (status = 200, body = Order),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn set(call: Call, PathParams(order): PathParams<String>, bytes: Bytes) -> Result<Response, Problem> {
+    let ContactRequest { email, language } = body::read(&call.headers, &bytes)?;
+    let order = find_id(&call, &order).await?;
+    let contact = call.state.contacts.seal_at("", &email, &language.unwrap_or_default())?;
+    let random = || u128::from(call.state.random.next_u64());
+    let command = Command {
+        // The cluster client repeats commands. Without a key, a late copy could bring back an address that was erased
+        // or replaced since.
+        key: Some(CommandKey((random() << 64 | random()).to_be_bytes())),
+        fingerprint: 0,
+        venue: order.venue,
+        actor: None,
+        operation: Operation::Order(Box::new(OrderCommand::SetContact { order, contact })),
+    };
+    let changed = apply(&call, &command, "/v1/orders/{order}/contact").await?;
+    respond(&call, StatusCode::OK, &changed).await
+}
 
 /// Erase the buyer's contact.
 ///

@@ -8,6 +8,7 @@ use rotunda_booking::command::Command;
 use rotunda_booking::orders::{NewPayment, OrderStatus, PaymentState, Report};
 use rotunda_booking::outcome::Outcome;
 use rotunda_payments::WebhookError;
+use rotunda_payments::return_code::{self, PLACEHOLDER};
 use rotunda_payments::worker::{Reads, WebhookProblem};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -31,8 +32,9 @@ pub(crate) struct PaymentRequest {
     #[schema(example = "stripe")]
     provider: Option<String>,
     /// Where the buyer's browser goes after the payment, whether paid or not. It must not contain the order's id,
-    /// because the provider stores it.
-    #[schema(example = "https://tickets.example.org/thanks")]
+    /// because the provider stores it. The text `{return_code}` is replaced by a code that `POST /v1/order-lookups`
+    /// exchanges for the order's id, for two hours after the payment began.
+    #[schema(example = "https://tickets.example.org/thanks?code={return_code}")]
     return_url: String,
     /// Whether the buyer pays in a form of the provider on your own page, which needs `client_secret`, instead of the
     /// provider's page.
@@ -82,17 +84,19 @@ pub(crate) async fn begin(
     let provider = provider(&call, request.provider, |detail| {
         body::invalid_field("/provider", detail)
     })?;
-    check_return_url(&request.return_url, &id.to_string())?;
+    // Libraries that build addresses encode the braces.
+    let return_url = request.return_url.replace("%7Breturn_code%7D", PLACEHOLDER);
+    check_return_url(&return_url, &id.to_string())?;
     spend_on_payment(&call.state, &call.caller)?;
     let mut fingerprint = Fingerprint::of("payment");
     fingerprint
         .text(&id.to_string())
         .text(&provider)
-        .text(&request.return_url)
+        .text(&return_url)
         .number(u64::from(request.own_form));
     let requested = Report::PaymentRequested(NewPayment {
         provider,
-        return_url: request.return_url,
+        return_url,
         own_form: request.own_form,
     });
     let command = Command {
@@ -167,6 +171,8 @@ pub(super) fn provider(call: &Call, wanted: Option<String>, invalid: fn(String) 
 
 fn check_return_url(url: &str, order: &str) -> Result<(), Problem> {
     let wrong = |detail: &str| Err(body::invalid_field("/return_url", detail));
+    // Checks the address as the provider gets it, with the longest code.
+    let url = url.replace(PLACEHOLDER, &"0".repeat(return_code::MAX_LENGTH));
     let parsed = url.parse::<http::Uri>().ok().filter(|uri| uri.host().is_some());
     if !parsed.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
         return wrong("write a whole address, such as https://tickets.example.org/thanks");

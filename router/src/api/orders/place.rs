@@ -101,8 +101,9 @@ pub(crate) async fn place(call: Call, bytes: Bytes) -> Result<Response, Problem>
             .issue("/max_total/amount", "less than the present price")
             .extension("total", total));
     }
-    let mut response =
-        no_store(applied.with_commit_headers(json(StatusCode::CREATED, &Order::new(&call, &order, &[]))));
+    // As of the time when it was placed, so that a retry gets the same `expires_in`.
+    let body = Order::new(&call, &order, &[], order.time);
+    let mut response = no_store(applied.with_commit_headers(json(StatusCode::CREATED, &body)));
     if let Ok(location) = HeaderValue::try_from(format!("/v1/orders/{}", order.id)) {
         response.headers_mut().insert(LOCATION, location);
     }
@@ -145,12 +146,12 @@ async fn hold_leg(call: &Call, order: &mut OrderView, leg: u16, wanted: &WantedL
     let Outcome::Booking(booking) = &applied.outcome else {
         return Err(applied.unexpected_outcome());
     };
-    let (lines, total) = (booking.lines.len() as u16, booking.total);
+    let total = booking.total;
     let held = Report::LegHeld {
         leg,
         booking: booking.id,
         total,
-        lines,
+        lines: booking.lines.clone(),
     };
     let current = call
         .state
@@ -164,7 +165,8 @@ async fn hold_leg(call: &Call, order: &mut OrderView, leg: u16, wanted: &WantedL
         return_leg(call, booking.id).await?;
     }
     if let Some(record) = order.order.legs.get_mut(usize::from(leg)) {
-        (record.booking, record.lines) = (Some(booking.id), lines);
+        (record.booking, record.lines) = (Some(booking.id), booking.lines.len() as u16);
+        record.held_lines.clone_from(&booking.lines);
     }
     order.order.state.apply(Event::LegHeld { leg, total });
     Ok(applied.replayed)

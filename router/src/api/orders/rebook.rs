@@ -4,21 +4,24 @@
 use axum::body::Bytes;
 use axum::response::Response;
 use http::StatusCode;
-use rotunda_booking::command::{Command, LineRequest};
+use rotunda_booking::command::{Command, LineRequest, Operation};
 use rotunda_booking::ids::{BookingId, SlotRef};
-use rotunda_booking::orders::{ExchangeState, Instruction, OrderView, Report};
-use rotunda_booking::outcome::RefusalCode;
+use rotunda_booking::orders::{
+    ExchangeState, Instruction, LegQuote, LegReplyView, LegStep, LegView, OrderCommand, OrderStatus, OrderView, Report,
+};
+use rotunda_booking::outcome::{Outcome, RefusalCode};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_payments::worker::Reads;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::view::Order;
 use super::{apply, cluster_problem, find, read, report, respond, respond_later, unknown_order};
 use crate::api::body;
 use crate::api::bookings::{HoldLine, fingerprint_line, line_field, line_requests, too_many_held_places};
-use crate::api::call::{Call, PathParams};
+use crate::api::call::{Call, PathParams, json, no_store, unexpected_outcome};
 use crate::api::error::{Code, Problem, ProblemBody};
+use crate::api::views::Money;
 use crate::idempotency::{Fingerprint, Key};
 
 /// The new places at one museum: exactly one of `slot` and `lines`.
@@ -34,6 +37,25 @@ pub(crate) struct RebookOrder {
     /// Replace all places at this museum by these. Not for bundles.
     #[schema(min_items = 1)]
     lines: Option<Vec<HoldLine>>,
+    /// Only check the exchange, and return its difference in price. Changes nothing, and needs no `Idempotency-Key`.
+    #[serde(default)]
+    dry_run: bool,
+}
+
+/// The result of a dry run.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ExchangeQuote<'a> {
+    /// What the buyer would have to pay; negative if money would be refunded.
+    difference: Money<'a>,
+}
+
+/// The order or, with `dry_run`, the difference in price.
+#[derive(Debug, Serialize, ToSchema)]
+#[serde(untagged)]
+pub(crate) enum RebookedOrder<'a> {
+    #[expect(dead_code, reason = "it documents the response that `respond` writes")]
+    Order(Box<Order<'a>>),
+    Quote(ExchangeQuote<'a>),
 }
 
 /// Exchange the places of an order at one museum for others there.
@@ -46,10 +68,10 @@ pub(crate) struct RebookOrder {
     post, path = "/v1/orders/{order}/rebook", tag = "orders", request_body = RebookOrder,
     params(
         ("order" = String, Path, description = "Order id"),
-        ("Idempotency-Key" = String, Header, description = "A new UUID for each request, and the same one for its retries"),
+        ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries. Required except with `dry_run`"),
     ),
     responses(
-        (status = 200, body = Order),
+        (status = 200, body = RebookedOrder),
         (status = 202, body = Order, description = "The museum still has to exchange the places"),
         (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
@@ -59,8 +81,9 @@ pub(crate) async fn rebook(
     PathParams(order): PathParams<String>,
     bytes: Bytes,
 ) -> Result<Response, Problem> {
-    let key = Key::required(&call.headers, &call.caller)?;
     let request: RebookOrder = body::read(&call.headers, &bytes)?;
+    let key = (!request.dry_run).then(|| Key::required(&call.headers, &call.caller));
+    let key = key.transpose()?;
     let found = find(&call, &order, None).await?;
     let (leg, booking) = leg_at(&call, &found, request.venue.as_deref())?;
     let mut fingerprint = Fingerprint::of("rebook_order");
@@ -88,6 +111,9 @@ pub(crate) async fn rebook(
             return Err(Problem::new(Code::InvalidBody, "Send either `slot` or `lines`.")
                 .issue("", "exactly one of `slot` and `lines`"));
         }
+    };
+    let Some(key) = key else {
+        return quote(&call, &found, booking, lines, by_slot).await;
     };
     let command_key = key.command(&call.caller, "rebook_order", found.id.venue);
     let unpaid_holds = &call.state.unpaid_holds;
@@ -129,8 +155,12 @@ pub(crate) async fn rebook(
             }
             respond(&call, StatusCode::OK, &held).await
         }
-        Some(ExchangeState::Done) => respond(&call, StatusCode::OK, &driven.order).await,
+        Some(ExchangeState::Done) => {
+            unpaid_holds.remove_refused(command_key);
+            respond(&call, StatusCode::OK, &driven.order).await
+        }
         Some(ExchangeState::Void) | None => {
+            unpaid_holds.remove_refused(command_key);
             let mut refusals = driven.refusals.into_iter();
             let refusal = refusals.find(|(step, _)| *step == Instruction::ExchangeLeg(index as u16));
             Err(match refusal {
@@ -146,6 +176,54 @@ pub(crate) async fn rebook(
                 ),
             })
         }
+    }
+}
+
+/// Responds to a dry run. The museum's shard applies it as a command, so that the rules of a real exchange decide.
+async fn quote(
+    call: &Call,
+    order: &OrderView,
+    booking: BookingId,
+    lines: Vec<LineRequest>,
+    by_slot: bool,
+) -> Result<Response, Problem> {
+    let record = &order.order;
+    if record.state.status != OrderStatus::Done {
+        let detail = "The order has no tickets; only tickets can be exchanged.";
+        return Err(Problem::new(Code::NotConfirmed, detail));
+    }
+    let mut holds = record.exchanges.iter().filter_map(|exchange| exchange.held);
+    let step = LegStep::Quote(LegQuote {
+        lines,
+        keeps_prices: record.bundle.is_some(),
+        held: holds.rfind(|held| held.venue == booking.venue),
+    });
+    let command = Command {
+        key: None,
+        fingerprint: 0,
+        venue: booking.venue,
+        actor: None,
+        operation: Operation::Order(Box::new(OrderCommand::Leg { booking, step })),
+    };
+    // Without the check of the token's venues: a caller who may change the order may change all its bookings.
+    let submitted = call.state.backend.submit(&command, call.deadline).await;
+    match submitted.map_err(|error| call.query_problem(error))?.reply.outcome {
+        Outcome::Refused(refusal) => {
+            let code = refusal.code;
+            Err(Problem::from_refusal(refusal, |line| pointer(code, line, by_slot)))
+        }
+        Outcome::Leg(leg) => match *leg {
+            LegView {
+                reply: Some(LegReplyView::Quoted(difference)),
+                ..
+            } => {
+                let difference = Money::new(difference, &order.currency);
+                let body = RebookedOrder::Quote(ExchangeQuote { difference });
+                Ok(no_store(json(StatusCode::OK, &body)))
+            }
+            _ => Err(unexpected_outcome(&Outcome::Leg(leg))),
+        },
+        other => Err(unexpected_outcome(&other)),
     }
 }
 

@@ -49,7 +49,7 @@ pub(crate) struct NewOrderRequest {
     channel: ChannelName,
     /// The price that the buyer has seen. If the order costs more, it is refused.
     max_total: Option<MaxTotal>,
-    /// The buyer's contact, stored encrypted. Nothing is sent to it yet.
+    /// The buyer's contact, stored encrypted. With it the buyer can find lost tickets. It can also be set later.
     contact: Option<ContactRequest>,
 }
 

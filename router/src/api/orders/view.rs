@@ -1,12 +1,23 @@
 //! Orders as JSON.
 
-use rotunda_booking::orders::{self, ExchangeState, OrderStatus, OrderView, PaymentState, RefundState};
-use rotunda_booking::outcome::{BookingStatus, BookingView};
+use std::collections::BTreeMap;
+
+use rotunda_booking::orders::{self, ExchangeState, LegRecord, OrderStatus, OrderView, PaymentState, RefundState};
+use rotunda_booking::outcome::{BookingStatus, BookingView, LineView};
+use rotunda_booking::time::Timestamp;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::refund_terms::RefundTerms;
 use crate::api::call::Call;
 use crate::api::views::{Money, Ticket};
+
+/// The booking of an order that has tickets, at one museum.
+pub(super) struct SoldLeg {
+    pub(super) booking: BookingView,
+    /// For each ticket of the booking: the text of its QR code, unless it is void.
+    pub(super) codes: Vec<Option<String>>,
+}
 
 /// An order.
 #[derive(Debug, Serialize, ToSchema)]
@@ -21,14 +32,34 @@ pub(crate) struct Order<'a> {
     /// The bundle that was ordered.
     #[serde(skip_serializing_if = "Option::is_none")]
     bundle: Option<&'a str>,
+    /// With `bundle`: the number of each of its units that was ordered.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(example = json!({ "adult": 2 }))]
+    units: BTreeMap<&'a str, u32>,
     /// Price of all museums together, without lines that were cancelled later.
     total: Money<'a>,
+    /// Tax, included in `total`.
+    tax: Money<'a>,
     #[schema(format = DateTime)]
     created_at: String,
     /// Until when the buyer can pay. Missing once the order is paid or has ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     expires_at: Option<String>,
+    /// For an open order: whole seconds until `expires_at`, for a countdown that does not depend on the client's clock.
+    /// A retry of the request that placed the order repeats the first value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = 1800)]
+    expires_in: Option<i64>,
+    /// Length of a full hold, in seconds: the time to pay after the order was placed or extended.
+    #[schema(example = 1800)]
+    hold_seconds: u64,
+    /// For an open order: how often it can still be extended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = 10)]
+    extensions_left: Option<u8>,
+    /// Whether an e-mail address of the buyer is stored.
+    has_contact: bool,
     /// The museums, in the order of the request.
     legs: Vec<Leg<'a>>,
     /// The payments, in the order in which they were created.
@@ -40,6 +71,9 @@ pub(crate) struct Order<'a> {
     /// Money that goes back to the buyer.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     refunds: Vec<Refund<'a>>,
+    /// For an order that is done, while the buyer can still cancel or move places.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refund_terms: Option<RefundTerms<'a>>,
     /// For an order that is done: one ticket for each person and museum.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tickets: Vec<OrderTicket<'a>>,
@@ -82,7 +116,39 @@ pub(crate) struct Leg<'a> {
     /// Numbers of this museum's lines in the order, for a cancellation. They are in the order of the booking's lines.
     #[schema(example = json!([0]))]
     lines: Vec<u16>,
+    /// The places of each line. Missing until the museum holds them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    items: Vec<Item<'a>>,
     total: Money<'a>,
+}
+
+/// A line of an order.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = OrderItem)]
+pub(crate) struct Item<'a> {
+    /// Number of the line in the order, for a cancellation.
+    line: u16,
+    /// Slot id.
+    #[schema(example = "general@2027-01-15T10:00+00:00")]
+    slot: String,
+    /// Product id.
+    #[schema(example = "general")]
+    product: &'a str,
+    /// When the slot begins, with the museum's UTC offset.
+    #[schema(format = DateTime)]
+    starts_at: String,
+    /// Unit id at this museum.
+    #[schema(example = "adult")]
+    unit: &'a str,
+    /// Number of units.
+    quantity: u32,
+    /// Price of all units, tax included. In a bundle: this museum's share.
+    total: Money<'a>,
+    /// Tax, included in `total`.
+    tax: Money<'a>,
+    /// Whether the line was cancelled, alone or with others.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    cancelled: bool,
 }
 
 /// An exchange of an order's places at one museum. Until it is done, the old tickets are valid.
@@ -98,6 +164,9 @@ pub(crate) struct Exchange<'a> {
     /// Until when the buyer can pay the difference.
     #[schema(format = DateTime)]
     expires_at: String,
+    /// For an unpaid exchange: whole seconds until `expires_at`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_in: Option<i64>,
 }
 
 /// The state of an exchange.
@@ -183,6 +252,9 @@ pub(crate) struct OrderTicket<'a> {
     venue: &'a str,
     #[serde(flatten)]
     ticket: Ticket<'a>,
+    /// Text of the QR code, signed with the venue's newest key. Missing for a void ticket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    qr: Option<&'a str>,
 }
 
 /// Whether the order has tickets to show.
@@ -191,69 +263,86 @@ pub(super) fn has_tickets(order: &OrderView) -> bool {
 }
 
 impl<'a> Order<'a> {
-    /// `bookings` are those of an order with tickets, with the ids of their venues.
-    pub(super) fn new(call: &Call, view: &'a OrderView, bookings: &'a [(String, BookingView)]) -> Self {
+    /// `sold` has the bookings of an order with tickets. Remaining times count from `now`.
+    pub(super) fn new(call: &Call, view: &'a OrderView, sold: &'a [SoldLeg], now: Timestamp) -> Self {
         let map = call.state.backend.map();
         let (order, currency) = (&view.order, view.currency.as_str());
         let state = &order.state;
-        let time = |at: rotunda_booking::time::Timestamp| at.to_rfc3339(view.offset_minutes);
-        let can_be_paid = matches!(state.status, OrderStatus::Open | OrderStatus::Lapsed);
-        let pays_now = |payment: &orders::Payment| match payment.exchange {
-            None => can_be_paid,
-            exchange => exchange == state.unpaid_exchange(),
+        let time = |at: Timestamp| at.to_rfc3339(view.offset_minutes);
+        let slug = |leg: &LegRecord| {
+            map.venue_no(leg.venue)
+                .map_or_else(String::new, |venue| venue.slug.clone())
         };
-        let mut lines = 0;
-        let legs = order.legs.iter().zip(&state.legs).map(|(leg, price)| {
-            let first = lines;
-            lines += leg.lines;
-            Leg {
-                venue: map
-                    .venue_no(leg.venue)
-                    .map_or_else(String::new, |venue| venue.slug.clone()),
+        let booking_of = |leg: &LegRecord| {
+            let mut bookings = sold.iter().map(|sold| &sold.booking);
+            bookings.find(|booking| Some(booking.id) == leg.booking)
+        };
+        // Each leg with the number of its first line.
+        let numbered = order.legs.iter().scan(0, |next, leg| {
+            let first = *next;
+            *next += leg.lines;
+            Some((first, leg))
+        });
+        let mut tax = 0;
+        let mut legs = Vec::with_capacity(order.legs.len());
+        for ((first, leg), price) in numbered.clone().zip(&state.legs) {
+            let booking = booking_of(leg);
+            let lines = booking.map_or(&leg.held_lines, |booking| &booking.lines);
+            let is_gone = |line: &LineView| line.cancelled || booking.is_some_and(is_cancelled);
+            tax += lines
+                .iter()
+                .filter(|line| !is_gone(line))
+                .map(|line| line.tax)
+                .sum::<i64>();
+            let items = (first..).zip(lines);
+            legs.push(Leg {
+                venue: slug(leg),
                 booking: leg.booking.map(|booking| booking.to_string()),
-                lines: (first..lines).collect(),
+                lines: (first..first + leg.lines).collect(),
+                items: items
+                    .map(|(number, line)| Item::new(number, line, is_gone(line), currency))
+                    .collect(),
                 total: Money::new(price.total, currency),
-            }
-        });
-        let payments = order.payments.iter().zip(&state.payments).enumerate();
-        let payments = payments.map(|(index, (record, payment))| Payment {
-            payment: index + 1,
-            provider: &record.provider,
-            status: payment.state.into(),
-            amount: Money::new(payment.amount, currency),
-            disputed: record.is_disputed.then_some(true),
-            redirect_url: record
-                .redirect_url
-                .as_deref()
-                .filter(|_| pays_now(payment) && payment.state == PaymentState::Open),
-        });
-        let tickets = bookings.iter().flat_map(|(venue, booking)| {
-            booking.tickets.iter().map(move |ticket| OrderTicket {
-                venue,
+            });
+        }
+        let tickets = sold.iter().flat_map(|SoldLeg { booking, codes }| {
+            booking.tickets.iter().zip(codes).map(|(ticket, code)| OrderTicket {
+                venue: &booking.venue,
                 ticket: Ticket::from(ticket),
+                qr: code.as_deref(),
             })
         });
+        let is_open = state.status == OrderStatus::Open;
+        let units = order.bundle_units.iter();
+        let bookings = numbered.filter_map(|(first, leg)| Some((first, booking_of(leg)?)));
         Self {
             id: view.id.to_string(),
             reference: &view.reference,
-            status: match bookings {
-                [_, ..] if bookings.iter().all(is_cancelled) => OrderStatusName::Cancelled,
+            status: match sold {
+                [_, ..] if sold.iter().all(|sold| is_cancelled(&sold.booking)) => OrderStatusName::Cancelled,
                 _ => state.status.into(),
             },
             bundle: order.bundle.as_deref(),
+            units: units.map(|(unit, quantity)| (unit.as_str(), *quantity)).collect(),
             total: Money::new(state.remaining_total(), currency),
+            tax: Money::new(tax, currency),
             created_at: time(order.created_at),
-            expires_at: (state.status == OrderStatus::Open).then(|| time(order.expires_at)),
-            legs: legs.collect(),
-            payments: payments.collect(),
+            expires_at: is_open.then(|| time(order.expires_at)),
+            expires_in: is_open.then(|| seconds_until(order.expires_at, now)),
+            hold_seconds: u64::from(order.checkout_minutes) * 60,
+            extensions_left: is_open.then(|| order.extensions_left()),
+            has_contact: order.has_contact,
+            legs,
+            payments: payments(view),
             exchange: shown_exchange(state).map(|index| {
                 let (exchange, record) = (
                     &state.exchanges[usize::from(index)],
                     &order.exchanges[usize::from(index)],
                 );
-                let venue = map.venue_no(order.legs[usize::from(exchange.leg)].venue);
+                let leg = &order.legs[usize::from(exchange.leg)];
+                let offset = booking_of(leg).map_or(view.offset_minutes, |booking| booking.offset_minutes);
                 Exchange {
-                    venue: venue.map_or_else(String::new, |venue| venue.slug.clone()),
+                    venue: slug(leg),
                     status: match exchange.state {
                         ExchangeState::Unpaid if exchange.paid_by.is_some() => ExchangeStatusName::Paid,
                         ExchangeState::Unpaid => ExchangeStatusName::Unpaid,
@@ -261,7 +350,8 @@ impl<'a> Order<'a> {
                         _ => ExchangeStatusName::Requested,
                     },
                     due: Money::new(exchange.due, currency),
-                    expires_at: time(record.expires_at),
+                    expires_at: record.expires_at.to_rfc3339(offset),
+                    expires_in: state.unpaid_exchange().map(|_| seconds_until(record.expires_at, now)),
                 }
             }),
             refunds: state
@@ -270,9 +360,52 @@ impl<'a> Order<'a> {
                 .zip(&order.refunds)
                 .map(|(refund, record)| Refund::new(refund, record.is_settled, currency))
                 .collect(),
+            refund_terms: RefundTerms::new(bookings, currency, now),
             tickets: tickets.collect(),
         }
     }
+}
+
+impl<'a> Item<'a> {
+    fn new(number: u16, line: &'a LineView, cancelled: bool, currency: &'a str) -> Self {
+        Self {
+            line: number,
+            slot: line.slot.to_text(),
+            product: &line.slot.product,
+            starts_at: line.slot.start.to_rfc3339(line.slot.offset_minutes),
+            unit: &line.unit,
+            quantity: line.quantity,
+            total: Money::new(line.total, currency),
+            tax: Money::new(line.tax, currency),
+            cancelled,
+        }
+    }
+}
+
+fn payments(view: &OrderView) -> Vec<Payment<'_>> {
+    let state = &view.order.state;
+    let pays_now = |payment: &orders::Payment| match payment.exchange {
+        None => matches!(state.status, OrderStatus::Open | OrderStatus::Lapsed),
+        exchange => exchange == state.unpaid_exchange(),
+    };
+    let payments = view.order.payments.iter().zip(&state.payments).enumerate();
+    let payments = payments.map(|(index, (record, payment))| Payment {
+        payment: index + 1,
+        provider: &record.provider,
+        status: payment.state.into(),
+        amount: Money::new(payment.amount, &view.currency),
+        disputed: record.is_disputed.then_some(true),
+        redirect_url: record
+            .redirect_url
+            .as_deref()
+            .filter(|_| pays_now(payment) && payment.state == PaymentState::Open),
+    });
+    payments.collect()
+}
+
+/// Rounded down, so that a countdown never promises more time than there is. 0 once the deadline has passed.
+fn seconds_until(deadline: Timestamp, now: Timestamp) -> i64 {
+    deadline.0.saturating_sub(now.0).max(0) / 1_000
 }
 
 /// The exchange under way; otherwise the last one, if it failed although its price was known.
@@ -284,7 +417,7 @@ fn shown_exchange(order: &orders::Order) -> Option<u16> {
     order.open_exchange().or_else(failed)
 }
 
-fn is_cancelled((_, booking): &(String, BookingView)) -> bool {
+fn is_cancelled(booking: &BookingView) -> bool {
     booking.status == BookingStatus::Cancelled
 }
 
