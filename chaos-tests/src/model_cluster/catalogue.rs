@@ -94,6 +94,7 @@ pub(super) fn definition(venue: VenueNo) -> VenueDefinition {
         building_capacity: if small_building { 20 } else { 5_000 },
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),
         closed: Vec::new(),

@@ -75,6 +75,7 @@ pub fn venue(number: usize) -> VenueDefinition {
     let zones = ["Europe/Lisbon", "Asia/Kathmandu", "America/St_Johns"];
     let slug = format!("sim-{number}");
     VenueDefinition {
+        storefront: Default::default(),
         checkout: checkout(&slug),
         slug,
         name: format!("Sim {number}"),

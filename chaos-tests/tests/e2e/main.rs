@@ -70,13 +70,18 @@ async fn selling_cluster() -> (Cluster, Hot, Vec<Offer>) {
 
 /// As [`selling_cluster`], with other settings.
 async fn selling_cluster_of(builder: Builder) -> (Cluster, Hot, Vec<Offer>) {
+    selling_cluster_with(builder, MERIDIAN).await
+}
+
+/// As [`selling_cluster_of`], with another edition of the catalogue.
+async fn selling_cluster_with(builder: Builder, catalogue: &str) -> (Cluster, Hot, Vec<Offer>) {
     // The visitors' IP addresses are invented. The router trusts this machine as a proxy, so each visitor has a quota
     // of its own.
     let mut cluster = builder
         .router_flags("--trusted-proxy 127.0.0.0/8 --rate-limit 60/60s")
         .start()
         .await;
-    cluster.import(MERIDIAN).await;
+    cluster.import(catalogue).await;
     cluster.until_replicas_agree().await;
     // Eight days, because one of the museums opens at weekends only.
     let offers = traffic::offers(&Visitor::new(&cluster.http_url()), &day(2), &day(9)).await;

@@ -30,7 +30,7 @@ use serde_json::{Value, json};
 
 use crate::failover::until_sold;
 use crate::operator::{rotunda, rotunda_json, rotunda_stdout, stderr_of};
-use crate::{Hot, day, fault_library, has_fault_library, selling_cluster_of};
+use crate::{Hot, day, fault_library, has_fault_library, selling_cluster_with};
 
 /// Concurrent visitors: enough to keep the cluster busy without overloading two cores.
 const BUYERS: usize = 12;
@@ -42,6 +42,13 @@ const DRAIN_DELAY: &str = "--drain-delay 1s";
 /// Delay of each fsync: long enough to create a token before the new cluster raises its version (see
 /// `create_cluster_in_use`), and short enough for elections with the default timing.
 const SLOW_SYNC: Duration = Duration::from_millis(200);
+
+/// [`MERIDIAN`] without the settings for shops, which the first release refuses as unknown fields. Each is one line.
+fn first_release_catalogue() -> String {
+    let settings = ["address:", "theme:", "links:", "embed_origins:"];
+    let is_known = |line: &&str| !settings.iter().any(|setting| line.trim_start().starts_with(setting));
+    MERIDIAN.split_inclusive('\n').filter(is_known).collect()
+}
 
 /// Directory with the programs of the first release. If they are missing, this reports that and returns `None`.
 fn first_release_programs() -> Option<PathBuf> {
@@ -120,7 +127,7 @@ async fn a_rolling_upgrade_and_downgrade_fails_no_request() {
         .programs(&old)
         .default_timing()
         .router_flags(DRAIN_DELAY);
-    let (mut cluster, Hot { offer, .. }, offers) = selling_cluster_of(builder).await;
+    let (mut cluster, Hot { offer, .. }, offers) = selling_cluster_with(builder, &first_release_catalogue()).await;
     cluster.add_router().await;
     let balancer = Balancer::over(cluster.http_urls());
     let traffic = Traffic::start_as(
@@ -227,7 +234,7 @@ async fn the_cluster_version_is_raised_with_both_releases_running() {
     if !has_fault_library(&cluster, "a cluster that is used during its creation") {
         return;
     }
-    cluster.import(MERIDIAN).await;
+    cluster.import(&first_release_catalogue()).await;
     let (ours, router_url) = (binaries::folder(), cluster.http_url());
     let version = |cluster: &Cluster| rotunda_json(cluster, &["cluster", "version"]);
     assert_eq!(version(&cluster)["cluster_version"], 3);

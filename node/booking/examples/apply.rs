@@ -115,6 +115,7 @@ fn venue() -> VenueDefinition {
         building_capacity: 100_000_000,
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: vec![Opening {
             days: 127,

@@ -6,16 +6,21 @@
 //! tables to apply the command.
 
 pub mod bounds;
+mod colour;
 mod description;
 pub mod encoding;
 pub mod language;
+mod storefront;
 mod texts;
 mod validate;
 
+pub use colour::Colour;
 pub use description::{
-    BundleDescription, BundleUnitDescription, LegDescription, NetworkDescription, NetworkHeader, OpeningDescription,
-    ProductDescription, TranslationDescription, UnitDescription, VenueDescription,
+    BundleDescription, BundleUnitDescription, LegDescription, LinksDescription, NetworkDescription, NetworkHeader,
+    OpeningDescription, ProductDescription, ThemeDescription, TranslationDescription, UnitDescription,
+    VenueDescription,
 };
+pub use storefront::{Artwork, Links, PATTERNS, Storefront, Theme};
 pub use texts::{Texts, Translation};
 pub use validate::{Problem, validate};
 
@@ -75,6 +80,8 @@ pub struct VenueDefinition {
     pub void_minutes: u32,
     /// How orders are sold.
     pub checkout: Checkout,
+    /// How the venue appears in a shop.
+    pub storefront: Storefront,
     /// Weekly opening hours.
     pub opening: Vec<Opening>,
     /// Days without opening.

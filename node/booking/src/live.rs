@@ -316,6 +316,16 @@ pub fn has_begun(product: &ProductDefinition, slot: &SlotView, now: Timestamp) -
     product.kind != ProductKind::Day && now >= slot.slot.start
 }
 
+/// The instant from which every channel except the counter is refused the slot: its start, or for a day pass the end of
+/// admission. Mirrors a check of `hold`.
+#[must_use]
+pub fn bookable_until(product: &ProductDefinition, slot: &SlotView) -> Timestamp {
+    match product.kind {
+        ProductKind::Day => slot.end,
+        ProductKind::Timed | ProductKind::Guided | ProductKind::Group => slot.slot.start,
+    }
+}
+
 /// Whether a hold of these units (the id and quantity of each ticket type) in one slot would succeed now, assuming that
 /// the visitor has the required claims. Mirrors the checks of `hold`, except for [`has_begun`]. Only an estimate: the
 /// hold itself decides.

@@ -9,7 +9,7 @@ mod meridian;
 use std::collections::BTreeSet;
 
 use rotunda_booking::catalogue::encoding::{decode_venue, encode_venue};
-use rotunda_booking::catalogue::{ProductKind, revision, validate};
+use rotunda_booking::catalogue::{Artwork, PATTERNS, ProductKind, revision, validate};
 
 #[test]
 fn the_demo_network_is_valid() {
@@ -52,6 +52,15 @@ fn the_demo_network_is_valid() {
         (ProductKind::Day, 150)
     );
     assert_eq!(network.bundles[1].units[0].units, ["adult", "adult", "adult"]);
+}
+
+#[test]
+fn the_demo_network_shows_every_pattern() {
+    let venues = meridian::definition().venues.into_iter();
+    let artworks: Vec<Artwork> = venues.map(|venue| venue.storefront.theme.unwrap().artwork).collect();
+    for name in PATTERNS {
+        assert!(artworks.contains(&Artwork::Pattern(name.to_owned())), "{name}");
+    }
 }
 
 #[test]

@@ -51,6 +51,9 @@ pub(crate) struct BundleUnit<'a> {
     #[schema(example = "adult")]
     id: &'a str,
     price: Money<'a>,
+    /// The unit's id at each of the bundle's `venues`, in their order.
+    #[schema(example = json!(["adult", "adult"]))]
+    legs: &'a [String],
 }
 
 impl<'a> From<&'a BundleDefinition> for Bundle<'a> {
@@ -62,6 +65,7 @@ impl<'a> From<&'a BundleDefinition> for Bundle<'a> {
         let units = bundle.units.iter().map(|unit| BundleUnit {
             id: &unit.slug,
             price: Money::new(unit.price, &bundle.currency),
+            legs: &unit.units,
         });
         Self {
             id: &bundle.slug,

@@ -13,7 +13,7 @@ use axum::response::Response;
 use futures::{FutureExt, StreamExt, stream};
 use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
-use rotunda_booking::catalogue::{self, Checkout, NetworkDefinition, VenueDefinition};
+use rotunda_booking::catalogue::{self, Checkout, NetworkDefinition, Storefront, VenueDefinition};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Outcome, Refusal};
@@ -114,7 +114,8 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
         .await
         .map_err(|error| call.command_problem(error))?;
     check_networks(&network, &map)?;
-    let network = without_orders(network, &map)?;
+    let mut network = without_orders(network, &map)?;
+    let storefront_note = remove_storefronts(&mut network, &map);
     let mut imported = Vec::with_capacity(network.venues.len());
     let mut refused = Vec::new();
     for (n, definition) in network.venues.into_iter().enumerate() {
@@ -136,12 +137,14 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
     }
     let still_selling = still_selling(&call, &map, &network.id, &slugs).await;
     let commits = commits(&imported);
+    let mut notes = notes(&imported, &still_selling);
+    notes.extend(storefront_note);
     let body = Imported {
         network: network.id,
         changed: imported
             .iter()
             .any(|venue| venue.changed || venue.slots_added + venue.slots_removed > 0),
-        notes: notes(&imported, &still_selling),
+        notes,
         venues: imported,
         still_selling,
     };
@@ -230,6 +233,27 @@ fn without_orders(mut network: NetworkDefinition, map: &ShardMap) -> Result<Netw
         }
     }
     Ok(network)
+}
+
+/// In a cluster whose version is older than [`ORDERS`], removes the settings for shops, which nodes could not store.
+/// No sale depends on them, so the import goes on. Returns a note if the file has any besides the network's name.
+fn remove_storefronts(network: &mut NetworkDefinition, map: &ShardMap) -> Option<String> {
+    let version = map.cluster_version();
+    if version >= ORDERS {
+        return None;
+    }
+    let mut has_settings = false;
+    for venue in &mut network.venues {
+        venue.storefront.network_name = None;
+        has_settings |= std::mem::take(&mut venue.storefront) != Storefront::default();
+    }
+    has_settings.then(|| {
+        format!(
+            "The settings `address`, `theme`, `links` and `embed_origins` were not stored: they need cluster version \
+             {ORDERS}, and this cluster has version {version}. Upgrade every node, run `rotunda cluster version \
+             finalize`, then import the file again."
+        )
+    })
 }
 
 async fn import_venue(

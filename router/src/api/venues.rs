@@ -1,6 +1,8 @@
 //! The catalogue: a searchable list of venues, and one venue. Responses are usually at most a second old; see
 //! `catalogue_cache`. [`super::products`] has their products.
 
+mod storefront;
+
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -9,6 +11,7 @@ use rotunda_booking::catalogue::{Opening, VenueDefinition};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use self::storefront::{Links, Theme};
 use super::call::{Call, PathParams, json_with_etag, json_with_weak_etag, unknown_venue};
 use super::error::{Problem, ProblemBody};
 use super::language::Localizer;
@@ -57,6 +60,20 @@ pub(crate) struct VenueEntry {
     time_zone: String,
     /// ISO 4217 code.
     currency: String,
+    /// Number of decimal digits of the currency.
+    currency_digits: u8,
+    /// Weekly opening hours.
+    opening: Vec<OpeningHours>,
+    /// Days on which the venue is closed.
+    closed: Vec<String>,
+    /// Display name of the network; missing if the venue was last imported before cluster version 7.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Meridian Museums")]
+    network_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    theme: Option<Theme>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    links: Option<Links>,
 }
 
 /// A venue.
@@ -101,7 +118,36 @@ pub(crate) struct Venue<'a> {
     closed: Vec<String>,
     /// Ids of the products. `GET /v1/venues/{venue}/products` returns their details.
     products: Vec<&'a str>,
+    payment: PaymentSetting,
+    /// Minutes for which an order holds its places while the buyer pays.
+    checkout_minutes: u32,
+    /// Display name of the network; missing if the venue was last imported before cluster version 7.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Meridian Museums")]
+    network_name: Option<&'a str>,
+    /// Postal address. It may have several lines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    address: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    theme: Option<Theme>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    links: Option<Links>,
+    /// Origins of the sites that may embed the shop, as `scheme://host[:port]`. A host may begin with `*.`. Missing if
+    /// there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(example = json!(["https://meridian.example"]))]
+    embed_origins: Vec<&'a str>,
     as_of: AsOf,
+}
+
+/// Whether visitors must pay before they get tickets.
+#[derive(Clone, Copy, Debug, Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum PaymentSetting {
+    /// Visitors get tickets only through a paid order.
+    Required,
+    /// A hold can be confirmed without a payment.
+    Optional,
 }
 
 /// Opening hours on some weekdays, in local time.
@@ -209,6 +255,7 @@ pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Res
     let texts = localizer.texts(&definition.language, &definition.name, &definition.texts);
     let translated = definition.texts.translations.iter();
     let map = call.shard_map()?;
+    let storefront = &definition.storefront;
     let venue = Venue {
         id: &definition.slug,
         network: map.venue(&slug).and_then(|venue| venue.network.as_deref()),
@@ -235,6 +282,17 @@ pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Res
             .iter()
             .map(|product| product.slug.as_str())
             .collect(),
+        payment: if definition.checkout.payment_required {
+            PaymentSetting::Required
+        } else {
+            PaymentSetting::Optional
+        },
+        checkout_minutes: definition.checkout.minutes,
+        network_name: storefront.network_name.as_deref(),
+        address: storefront.address.as_deref(),
+        theme: storefront.theme.as_ref().map(Theme::from),
+        links: Links::of(&storefront.links),
+        embed_origins: storefront.embed_origins.iter().map(String::as_str).collect(),
         as_of: as_of(&catalogue),
     };
     let tag = match texts.language {
@@ -265,6 +323,12 @@ fn entry(definition: &VenueDefinition, network: Option<&str>, localizer: &mut Lo
         city: definition.city.clone(),
         time_zone: definition.time_zone.clone(),
         currency: definition.currency.clone(),
+        currency_digits: definition.currency_digits,
+        opening: definition.opening.iter().map(hours).collect(),
+        closed: definition.closed.iter().map(ToString::to_string).collect(),
+        network_name: definition.storefront.network_name.clone(),
+        theme: definition.storefront.theme.as_ref().map(Theme::from),
+        links: Links::of(&definition.storefront.links),
     }
 }
 

@@ -112,6 +112,7 @@ fn definition(venue: VenueNo) -> VenueDefinition {
         building_capacity: 1_000,
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Checkout {
             payment_required: true,
             minutes: 30,

@@ -36,6 +36,7 @@ pub(super) fn definition(building: u32, guides: Option<u32>) -> VenueDefinition 
         building_capacity: building,
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),
         closed: Vec::new(),

@@ -21,6 +21,12 @@ pub const MAX_CLOSED: usize = 1_000;
 pub const MAX_NAME: usize = 200;
 /// Length of a description, in characters.
 pub const MAX_DESCRIPTION: usize = 2_000;
+/// Length of a postal address, in characters.
+pub const MAX_ADDRESS: usize = 300;
+/// Length of the URL of a link or picture, in characters, after percent-encoding.
+pub const MAX_URL: usize = 1_000;
+/// Origins that may embed a venue's shop. They are all sent in one response header.
+pub const MAX_EMBED_ORIGINS: usize = 20;
 /// Translations of one text.
 pub const MAX_TRANSLATIONS: usize = 40;
 /// A price in minor units.

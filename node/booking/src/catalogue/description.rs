@@ -29,6 +29,34 @@ pub struct NetworkHeader {
     /// Default maximum number of units of one product in one booking; 20 if omitted. A *unit* is one item of a ticket
     /// type, and may admit several persons.
     pub max_units_per_booking: Option<i64>,
+    /// Default links to legal texts.
+    pub links: LinksDescription,
+    /// Default origins of the sites that may embed the shop.
+    pub embed_origins: Option<Vec<String>>,
+}
+
+/// URLs of legal texts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LinksDescription {
+    /// Terms of sale.
+    pub terms: Option<String>,
+    /// Privacy notice.
+    pub privacy: Option<String>,
+    /// Imprint (legal notice).
+    pub imprint: Option<String>,
+}
+
+/// A venue's colours, and either a pattern or a picture.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ThemeDescription {
+    /// The main colour, such as `#0f5a78`.
+    pub colour: String,
+    /// The light accent of dark mode; derived from `colour` if omitted.
+    pub dark_colour: Option<String>,
+    /// One of [`super::PATTERNS`].
+    pub pattern: Option<String>,
+    /// URL of an image.
+    pub picture: Option<String>,
 }
 
 /// One venue.
@@ -62,6 +90,14 @@ pub struct VenueDescription {
     pub payment: Option<String>,
     /// Minutes for which an order holds its places while the buyer pays; 30 if omitted.
     pub checkout_minutes: Option<i64>,
+    /// Postal address.
+    pub address: Option<String>,
+    /// Colours and artwork in shops.
+    pub theme: Option<ThemeDescription>,
+    /// Links to legal texts; the network's for each one that is omitted.
+    pub links: LinksDescription,
+    /// Origins of the sites that may embed the shop; the network's if omitted.
+    pub embed_origins: Option<Vec<String>>,
     /// Weekly opening hours.
     pub opening: Vec<OpeningDescription>,
     /// Days without opening, such as `2026-12-25`.

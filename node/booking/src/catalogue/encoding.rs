@@ -8,19 +8,25 @@
 //!
 //! Version 3 appends descriptions, translations, the venue's language, and the names of units. Version 4 appends the
 //! settings that came with version 2 of the booking rules. Version 5 appends the settings for orders and the bundles,
-//! which came with version 3 of the rules. A definition is always written in the oldest version that can represent it.
-//! Its revision therefore stays the same in slot plans and rows, whichever binary encodes it, and older binaries can
-//! read it.
+//! and version 6 the storefront; both came with version 3 of the rules. A definition is always written in the oldest
+//! version that can represent it. Its revision therefore stays the same in slot plans and rows, whichever binary
+//! encodes it, and older binaries can read it.
 
+mod storefront;
+
+use self::storefront::{put_storefront, read_storefront};
 use super::bounds::{DEFAULT_BOOK_AHEAD_DAYS, DEFAULT_VOID_MINUTES};
 use super::{
-    BundleDefinition, BundleUnitDefinition, Checkout, Opening, ProductDefinition, ProductKind, Texts, Translation,
-    UnitDefinition, VenueDefinition,
+    BundleDefinition, BundleUnitDefinition, Checkout, Opening, ProductDefinition, ProductKind, Storefront, Texts,
+    Translation, UnitDefinition, VenueDefinition,
 };
 use crate::time::{ServiceDay, Timestamp};
 
 /// Newest version of the encoding. A binary reads every version from [`PLAIN_VERSION`] to this one.
-pub const VENUE_VERSION: u8 = 5;
+pub const VENUE_VERSION: u8 = 6;
+
+/// Version for venues with bundles or settings for orders, but without a storefront.
+pub const CHECKOUT_VERSION: u8 = 5;
 
 /// Version for venues with the settings of version 4, but without bundles and settings for orders.
 pub const SETTINGS_VERSION: u8 = 4;
@@ -96,14 +102,19 @@ pub fn encode_venue(venue: &VenueDefinition, out: &mut Vec<u8>) {
         put_u32(venue.checkout.minutes, out);
         put_list(&venue.checkout.bundles, out, put_bundle);
     }
+    if version > CHECKOUT_VERSION {
+        put_storefront(&venue.storefront, out);
+    }
 }
 
 /// The oldest version that can represent the definition.
 fn version_of(venue: &VenueDefinition) -> u8 {
     let has_default_window = |product: &ProductDefinition| product.book_ahead_days == DEFAULT_BOOK_AHEAD_DAYS;
     let has_settings = venue.exits_scanned.is_some() || venue.void_minutes != DEFAULT_VOID_MINUTES;
-    if venue.checkout != Checkout::default() {
+    if venue.storefront != Storefront::default() {
         VENUE_VERSION
+    } else if venue.checkout != Checkout::default() {
+        CHECKOUT_VERSION
     } else if has_settings || !venue.products.iter().all(has_default_window) {
         SETTINGS_VERSION
     } else if is_plain(venue) {
@@ -149,6 +160,7 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
         exits_scanned: None,
         void_minutes: DEFAULT_VOID_MINUTES,
         checkout: Checkout::default(),
+        storefront: Storefront::default(),
         opening: reader.list(read_opening)?,
         closed: reader.list(|reader| Ok(ServiceDay(i32::from_le_bytes(reader.array("day")?))))?,
         products: reader.list(|reader| read_product(reader, found))?,
@@ -167,6 +179,9 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
             minutes: reader.u32("number")?,
             bundles: reader.list(read_bundle)?,
         };
+    }
+    if found > CHECKOUT_VERSION {
+        venue.storefront = read_storefront(&mut reader)?;
     }
     if version_of(&venue) != found {
         return Err(reader.invalid("version"));

@@ -1,10 +1,11 @@
 //! Tests of the encoding of venue definitions: they round-trip, the encodings of versions 2 to 5 never change, and
-//! decoding never panics.
+//! decoding never panics. `encoding/storefront.rs` has the bytes of version 6.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test may panic")]
 
 use proptest::prelude::*;
 
+use super::storefront::tests::storefronts;
 use super::*;
 use crate::catalogue::revision;
 
@@ -126,9 +127,9 @@ fn checkout() -> impl Strategy<Value = Checkout> {
 
 /// Venues of all versions: with and without texts and settings.
 fn venue() -> impl Strategy<Value = VenueDefinition> {
-    let settings = (any::<Option<bool>>(), 0..3_u32, 0..3_u32, checkout());
-    (any::<bool>(), settings, with_texts()).prop_map(|(plain, (exits_scanned, minutes, days, checkout), mut venue)| {
-        venue.checkout = checkout;
+    let settings = (any::<Option<bool>>(), 0..3_u32, 0..3_u32, (checkout(), storefronts()));
+    (any::<bool>(), settings, with_texts()).prop_map(|(plain, (exits_scanned, minutes, days, shop), mut venue)| {
+        (venue.checkout, venue.storefront) = shop;
         venue.exits_scanned = exits_scanned;
         venue.void_minutes += minutes;
         if let Some(product) = venue.products.first_mut() {
@@ -178,6 +179,7 @@ fn with_texts() -> impl Strategy<Value = VenueDefinition> {
                     building_capacity: numbers.2,
                     exits_scanned: None,
                     void_minutes: DEFAULT_VOID_MINUTES,
+                    storefront: Default::default(),
                     checkout: Default::default(),
                     opening,
                     closed,
@@ -187,14 +189,14 @@ fn with_texts() -> impl Strategy<Value = VenueDefinition> {
         )
 }
 
-fn encoded(venue: &VenueDefinition) -> Vec<u8> {
+pub(super) fn encoded(venue: &VenueDefinition) -> Vec<u8> {
     let mut bytes = Vec::new();
     encode_venue(venue, &mut bytes);
     bytes
 }
 
 /// A venue that uses every field of version 2.
-fn plain_venue() -> VenueDefinition {
+pub(super) fn plain_venue() -> VenueDefinition {
     VenueDefinition {
         slug: "a".into(),
         name: "\u{e9}".into(),
@@ -208,6 +210,7 @@ fn plain_venue() -> VenueDefinition {
         building_capacity: 900,
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: vec![Opening {
             days: 0b100_0001,
@@ -252,7 +255,7 @@ fn plain_venue() -> VenueDefinition {
     }
 }
 
-fn hex(bytes: &[u8]) -> String {
+pub(super) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -454,8 +457,8 @@ fn the_encoding_of_version_5_does_not_change() {
 #[test]
 fn a_venue_of_an_unknown_version_is_refused() {
     assert_eq!(
-        decode_venue(&[6, 0, 0]),
-        Err(CatalogueDecodeError::Version { found: 6 })
+        decode_venue(&[7, 0, 0]),
+        Err(CatalogueDecodeError::Version { found: 7 })
     );
     // Version 1 was only written before the first release. Such data no longer exists anywhere.
     assert_eq!(

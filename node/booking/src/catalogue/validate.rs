@@ -12,9 +12,11 @@ mod bundles;
 mod fields;
 mod opening;
 mod products;
+mod storefront;
 #[cfg(test)]
 mod tests;
 mod texts;
+mod urls;
 
 use std::collections::BTreeMap;
 
@@ -26,7 +28,8 @@ use super::bounds::{
 };
 use super::encoding::encode_venue;
 use super::{
-    BundleDefinition, Checkout, NetworkDefinition, NetworkDescription, NetworkHeader, VenueDefinition, VenueDescription,
+    BundleDefinition, Checkout, NetworkDefinition, NetworkDescription, NetworkHeader, Storefront, VenueDefinition,
+    VenueDescription,
 };
 use crate::calendar::zone::Zone;
 use crate::money::currency_digits;
@@ -46,6 +49,7 @@ struct Defaults {
     language: String,
     hold_minutes: u32,
     max_units_per_booking: u32,
+    storefront: Storefront,
 }
 
 /// Checks a whole network and fills in its defaults.
@@ -116,6 +120,7 @@ fn header(header: &NetworkHeader, report: &mut Report) -> Defaults {
             header.max_units_per_booking.unwrap_or(DEFAULT_MAX_UNITS_PER_BOOKING),
             1..=MAX_UNITS_PER_BOOKING,
         ),
+        storefront: storefront::of_network(header, report),
     }
 }
 
@@ -172,6 +177,7 @@ fn venue(at: &str, venue: &VenueDescription, defaults: &Defaults, report: &mut R
             .unwrap_or(DEFAULT_CHECKOUT_MINUTES),
         bundles: Vec::new(),
     };
+    let storefront = storefront::of_venue(at, venue, &defaults.storefront, report);
     let opening = opening::weekly(&format!("{at}/opening"), &venue.opening, report);
     report.at_most(format!("{at}/closed"), venue.closed.len(), MAX_CLOSED, "closed days");
     let mut closed: Vec<_> = (0..)
@@ -215,6 +221,7 @@ fn venue(at: &str, venue: &VenueDescription, defaults: &Defaults, report: &mut R
         exits_scanned: venue.exits_scanned,
         void_minutes,
         checkout,
+        storefront,
         opening,
         closed,
         products,

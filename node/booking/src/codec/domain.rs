@@ -117,7 +117,7 @@ pub(super) fn check_command(reader: &mut Reader<'_>) -> Result<(CommandIdentity,
     let mut rules = rules_for(operation);
     if operation == OPERATION_IMPORT {
         // A definition begins with the version of its encoding. `SETTINGS_VERSION` came with version 2 of the rules,
-        // and the version after it with version 3.
+        // and the versions after it with version 3.
         ahead.length()?;
         rules = match ahead.take::<u8>()? {
             ..=TEXTS_VERSION => Rules::V1,
@@ -178,6 +178,7 @@ wire_enum!(
         20 => LetIn(admit),
         OPERATION_CANCEL_VISITS => CancelVisits { visits, bookings },
         30 => Order(command),
+        40 => Waive { admit, scanned_at },
     }
     // The first release knows cancellations and rebookings only without a payment; with one, they have other numbers.
     write(writer) {

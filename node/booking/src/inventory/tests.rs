@@ -83,6 +83,7 @@ fn import(venue: u32) -> Command {
         building_capacity: 10,
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),
         closed: Vec::new(),

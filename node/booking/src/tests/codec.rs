@@ -169,6 +169,7 @@ fn venue() -> impl Strategy<Value = VenueDefinition> {
             building_capacity: numbers.2,
             exits_scanned: None,
             void_minutes: 15,
+            storefront: Default::default(),
             checkout,
             opening,
             closed,

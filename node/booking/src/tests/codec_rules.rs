@@ -23,6 +23,7 @@ fn plain_venue() -> VenueDefinition {
         building_capacity: 900,
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),
         closed: Vec::new(),
@@ -83,7 +84,9 @@ fn operations_unknown_to_older_releases_need_newer_rules() {
     assert_needs(Rules::V1, rebook(None));
     assert_needs(Rules::V2, rebook(Some(Payment::Card)));
     assert_needs(Rules::V1, Operation::Admit(admit.clone()));
-    assert_needs(Rules::V2, Operation::LetIn(admit));
+    assert_needs(Rules::V2, Operation::LetIn(admit.clone()));
+    let scanned_at = None;
+    assert_needs(Rules::V3, Operation::Waive { admit, scanned_at });
     assert_needs(Rules::V3, Operation::Order(Box::new(order)));
 }
 
@@ -100,4 +103,5 @@ fn catalogues_with_newer_settings_need_newer_rules() {
     assert_needs(Rules::V2, import(|venue| venue.void_minutes = 20));
     assert_needs(Rules::V3, import(|venue| venue.checkout.payment_required = true));
     assert_needs(Rules::V3, import(|venue| venue.checkout.minutes = 20));
+    assert_needs(Rules::V3, import(|venue| venue.storefront.address = Some("A".into())));
 }

@@ -52,6 +52,7 @@ fn definition() -> VenueDefinition {
         building_capacity: u32::MAX,
         exits_scanned: None,
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),
         closed: Vec::new(),

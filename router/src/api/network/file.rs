@@ -7,10 +7,11 @@
 //! of this crate.
 
 use rotunda_booking::catalogue::{
-    BundleDescription, BundleUnitDescription, LegDescription, NetworkDescription, NetworkHeader, OpeningDescription,
-    ProductDescription, TranslationDescription, UnitDescription, VenueDescription,
+    BundleDescription, BundleUnitDescription, LegDescription, LinksDescription, NetworkDescription, NetworkHeader,
+    OpeningDescription, ProductDescription, ThemeDescription, TranslationDescription, UnitDescription,
+    VenueDescription,
 };
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
 
@@ -42,6 +43,50 @@ struct Header {
     hold_minutes: Option<i64>,
     /// Maximum number of units in one booking, unless a product has its own. Default: 20.
     max_units_per_booking: Option<i64>,
+    /// Links to legal texts, unless a venue has its own.
+    links: Option<Links>,
+    /// Origins of the sites that may embed the shop, unless a venue has its own; at most 20. For example
+    /// `https://museum.example` or `https://*.museum.example`.
+    embed_origins: Option<Vec<String>>,
+}
+
+/// Links to legal texts, as `http` or `https` URLs.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = NetworkFileLinks)]
+struct Links {
+    /// Terms of sale.
+    terms: Option<String>,
+    /// Privacy notice.
+    privacy: Option<String>,
+    /// Imprint (legal notice).
+    imprint: Option<String>,
+}
+
+/// A venue's colours, and either `pattern` or `picture`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = NetworkFileTheme)]
+struct Theme {
+    /// The main colour, as six or three hexadecimal digits. Its contrast to white must be at least 4.5. In YAML it
+    /// needs quotes.
+    #[serde(deserialize_with = "null_as_empty")]
+    #[schema(value_type = String, example = "#0f5a78")]
+    colour: Option<String>,
+    /// The light accent of dark mode. Its contrast to the shop's dark backgrounds must be at least 4.5. Default:
+    /// derived from `colour`.
+    #[serde(default, deserialize_with = "null_as_empty")]
+    #[schema(nullable = false, example = "#7cc7ea")]
+    dark_colour: Option<String>,
+    /// `looms`, `concreto`, `tides`, `azulejo`, `rift`, `dhow`, `stupa`, `paper`, `reef` or `albatross`.
+    pattern: Option<String>,
+    /// The `https` URL of an image.
+    picture: Option<String>,
+}
+
+/// In YAML, `colour: #0f5a78` is a null and a comment. As an empty text it reaches validation, which explains that.
+fn null_as_empty<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    Ok(Some(Option::deserialize(deserializer)?.unwrap_or_default()))
 }
 
 #[derive(Debug, Deserialize, ToSchema)]
@@ -80,6 +125,14 @@ struct Venue {
     payment: Option<String>,
     /// Minutes for which an order holds its places while the buyer pays. Default: 30.
     checkout_minutes: Option<i64>,
+    /// Postal address, at most 300 characters. It may have several lines.
+    address: Option<String>,
+    /// Colours and artwork in the shop.
+    theme: Option<Theme>,
+    /// Links to legal texts. Default for each one: the network's.
+    links: Option<Links>,
+    /// Origins of the sites that may embed the shop; at most 20, and empty for none. Default: the network's.
+    embed_origins: Option<Vec<String>>,
     /// Weekly opening hours. Empty for a closed venue.
     opening: Vec<Opening>,
     /// Days on which the venue is closed, for example `2026-12-25`.
@@ -243,6 +296,8 @@ impl From<NetworkFile> for NetworkDescription {
                 language: file.network.language,
                 hold_minutes: file.network.hold_minutes,
                 max_units_per_booking: file.network.max_units_per_booking,
+                links: file.network.links.map(Into::into).unwrap_or_default(),
+                embed_origins: file.network.embed_origins,
             },
             venues: file.venues.into_iter().map(Into::into).collect(),
             bundles: file.bundles.into_iter().map(Into::into).collect(),
@@ -282,9 +337,34 @@ impl From<Venue> for VenueDescription {
             void_minutes: venue.void_minutes,
             payment: venue.payment,
             checkout_minutes: venue.checkout_minutes,
+            address: venue.address,
+            theme: venue.theme.map(Into::into),
+            links: venue.links.map(Into::into).unwrap_or_default(),
+            embed_origins: venue.embed_origins,
             opening: venue.opening.into_iter().map(opening).collect(),
             closed: venue.closed,
             products: venue.products.into_iter().map(Into::into).collect(),
+        }
+    }
+}
+
+impl From<Links> for LinksDescription {
+    fn from(links: Links) -> Self {
+        Self {
+            terms: links.terms,
+            privacy: links.privacy,
+            imprint: links.imprint,
+        }
+    }
+}
+
+impl From<Theme> for ThemeDescription {
+    fn from(theme: Theme) -> Self {
+        Self {
+            colour: theme.colour.unwrap_or_default(),
+            dark_colour: theme.dark_colour,
+            pattern: theme.pattern,
+            picture: theme.picture,
         }
     }
 }

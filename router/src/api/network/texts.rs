@@ -11,6 +11,7 @@ pub(super) fn normalize(network: &mut NetworkDescription) {
     for venue in &mut network.venues {
         normalize_text(&mut venue.name);
         normalize_text(&mut venue.city);
+        venue.address.iter_mut().for_each(normalize_text);
         normalize_texts(&mut venue.description, &mut venue.translations);
         for product in &mut venue.products {
             normalize_text(&mut product.name);

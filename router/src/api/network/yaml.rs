@@ -26,12 +26,30 @@ pub(super) fn parse(bytes: &[u8]) -> Result<NetworkFile, Problem> {
     read.map_err(|error| {
         let plain = serde_saphyr::render_options! { snippets: serde_saphyr::SnippetMode::Off };
         let text = without_rust_types(&error.render_with_options(plain));
-        if is_about_shape(error.without_snippet()) {
+        if let Some(line) = unquoted_colour(bytes) {
+            let detail = format!(
+                "The body is not a catalogue in YAML: {text}. Put the colour in line {line} in quotes, as in \"#0f5a78\", \
+                 because an unquoted # begins a comment."
+            );
+            Problem::new(Code::MalformedYaml, detail)
+        } else if is_about_shape(error.without_snippet()) {
             invalid_field(place.unwrap_or_default(), text)
         } else {
             Problem::new(Code::MalformedYaml, format!("The body is not YAML: {text}."))
         }
     })
+}
+
+/// The number of the first line like `theme: { colour: #0f5a78, pattern: tides }`. The comment hides the closing brace,
+/// and the parser complains about a later line.
+fn unquoted_colour(bytes: &[u8]) -> Option<usize> {
+    let hides_brace = |line: &str| {
+        line.split_once(" #").is_some_and(|(before, _)| {
+            before.trim_end().ends_with("colour:") && before.contains('{') && !before.trim_start().starts_with('#')
+        })
+    };
+    let position = str::from_utf8(bytes).ok()?.lines().position(hides_brace)?;
+    Some(position + 1)
 }
 
 /// Whether the text is valid YAML with the wrong structure. All other errors are about YAML's syntax.

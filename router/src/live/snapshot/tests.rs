@@ -67,6 +67,7 @@ fn catalogue(revision: u64) -> VenueCatalogue {
             building_capacity: 100,
             exits_scanned: None,
             void_minutes: 15,
+            storefront: Default::default(),
             checkout: Default::default(),
             opening: Vec::new(),
             closed: Vec::new(),

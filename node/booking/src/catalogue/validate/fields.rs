@@ -24,6 +24,11 @@ impl Report {
         });
     }
 
+    /// Returns the value of a check, or reports its error as a problem.
+    pub(super) fn checked<T>(&mut self, at: impl Into<String>, result: Result<T, String>) -> Option<T> {
+        result.map_err(|detail| self.add(at, detail)).ok()
+    }
+
     /// Returns the definition, unless there are problems.
     pub(super) fn finish(self, definition: NetworkDefinition) -> Result<NetworkDefinition, Vec<Problem>> {
         if self.problems.is_empty() {

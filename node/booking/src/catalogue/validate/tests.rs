@@ -5,6 +5,7 @@
 mod bundles;
 mod opening;
 mod products;
+mod storefront;
 mod texts;
 
 use super::*;
@@ -98,6 +99,7 @@ fn network() -> NetworkDescription {
             language: Some("en".into()),
             hold_minutes: Some(12),
             max_units_per_booking: Some(30),
+            ..Default::default()
         },
         venues: vec![venue("tides"), venue("azulejo")],
         bundles: vec![BundleDescription {

@@ -92,15 +92,19 @@ fn canonical_tag(at: &str, tag: &str, report: &mut Report) -> Option<String> {
     canonical
 }
 
-/// Checks a text of several lines. Removes surrounding white space, which YAML block texts have, and normalizes line
-/// breaks to `\n`.
 fn prose(at: String, text: &str, report: &mut Report) -> String {
+    lines(at, text, "a description", MAX_DESCRIPTION, report)
+}
+
+/// Checks a text of several lines and at most `max` characters; `what` names it in the message. Removes surrounding
+/// white space, which YAML block texts have, and normalizes line breaks to `\n`.
+pub(super) fn lines(at: String, text: &str, what: &str, max: usize, report: &mut Report) -> String {
     let text = text.trim().replace("\r\n", "\n").replace('\r', "\n");
     let length = text.chars().count();
     if text.is_empty() {
-        report.add(at, "is empty; write a description, or remove it");
-    } else if length > MAX_DESCRIPTION {
-        report.add(at, format!("has {length} characters; shorten it to {MAX_DESCRIPTION}"));
+        report.add(at, format!("is empty; write {what}, or remove it"));
+    } else if length > max {
+        report.add(at, format!("has {length} characters; shorten it to {max}"));
     } else if text
         .chars()
         .any(|character| character.is_control() && character != '\n')

@@ -117,6 +117,7 @@ fn venue_definition(words: &[&str]) -> VenueDefinition {
         building_capacity: count(words, "building").unwrap_or(900),
         exits_scanned: option(words, "exits").map(|scanned| scanned == "scanned"),
         void_minutes: count(words, "void").unwrap_or(15),
+        storefront: Default::default(),
         checkout: Checkout {
             payment_required: option(words, "payment") == Some("required"),
             minutes: count(words, "checkout").unwrap_or(checkout.minutes),

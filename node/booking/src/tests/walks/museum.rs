@@ -77,6 +77,7 @@ pub(super) fn definition(variant: u8) -> VenueDefinition {
         building_capacity: [14, 9, 30, 14][usize::from(variant % 4)],
         exits_scanned: Some(true),
         void_minutes: 15,
+        storefront: Default::default(),
         checkout: Default::default(),
         opening: vec![Opening {
             days: 127,
