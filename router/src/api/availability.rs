@@ -6,6 +6,7 @@
 //! serialized once until one of them changes, and the response for a month is a concatenation of days.
 
 mod answer;
+pub(crate) mod days;
 mod party;
 mod sold_later;
 pub(crate) mod stream;
@@ -37,7 +38,7 @@ use super::views::{AsOf, Money, Slot, UnitPrice};
 use crate::catalogue_cache::CachedCatalogue;
 use crate::live::rendered_slots::Coding;
 use crate::live::snapshot::Range;
-use crate::live::venue::View;
+use crate::live::venue::{View, WatchedVenue};
 use crate::live::{LiveAvailability, QueryError, SharedAnswer};
 
 /// Largest number of days in a request.
@@ -108,8 +109,8 @@ impl SlotQuery {
             .sum()
     }
 
-    /// The requested range within the venue's snapshot. `None` if the range begins before the snapshot does.
-    fn range(&self, slug: &str, view: &View) -> Result<Option<Range>, Problem> {
+    /// The requested range within the venue's snapshot. It may begin before the snapshot does.
+    fn range(&self, slug: &str, view: &View) -> Result<Range, Problem> {
         let product = match &self.product {
             Some(product) => {
                 let position = view.snapshot.product(product);
@@ -117,13 +118,49 @@ impl SlotQuery {
             }
             None => None,
         };
-        Ok((self.from >= view.snapshot.first_day).then_some(Range {
+        Ok(Range {
             at_counter: self.at_counter,
             product,
             from: self.from,
             to: self.to,
-        }))
+        })
     }
+
+    /// Queries the cluster for the slots. Concurrent identical requests share one query.
+    async fn send(
+        &self,
+        call: &Call,
+        venue: &VenueInfo,
+        catalogue: &CachedCatalogue,
+        min_index: Option<u64>,
+    ) -> Result<Arc<SharedAnswer>, Problem> {
+        let key = (venue.number, self.product.clone(), self.from, self.to);
+        let (live, in_flight) = (&call.state.live, &call.state.in_flight);
+        let shared = live
+            .query_shared(key, self.max_slots(catalogue), min_index, call.deadline, in_flight)
+            .await;
+        shared.map_err(|error| match error {
+            QueryError::Cluster(error) => call.query_problem(error),
+            QueryError::NoRoom => answer::no_memory(call),
+        })
+    }
+
+    /// The error if the cluster knows no such product or venue.
+    fn not_found(&self, slug: &str) -> Problem {
+        match &self.product {
+            Some(product) => unknown_product(slug, product),
+            None => unknown_venue(slug, "{venue}"),
+        }
+    }
+}
+
+/// The router's snapshot of a venue, if it is at most a second old and includes the log index `min_index`. Begins to
+/// watch the venue if the router does not yet.
+fn fresh_view(call: &Call, venue: &VenueInfo, min_index: Option<u64>) -> Option<(Arc<WatchedVenue>, View)> {
+    let watched = call.state.live.watch(venue)?;
+    let view = watched.fresh()?;
+    let is_usable = view.shard == venue.shard && min_index.is_none_or(|index| view.index >= index);
+    is_usable.then_some((watched, view))
 }
 
 fn open_minutes(opening: &Opening) -> usize {
@@ -167,11 +204,9 @@ pub(crate) async fn slots(call: Call, PathParams(slug): PathParams<String>) -> R
     let party = units.as_deref().map(Party::parse).transpose()?;
     let venue = call.venue(&slug, "{venue}")?;
     let min_index = call.min_index(venue.shard)?;
-    if let Some(watched) = call.state.live.watch(&venue)
-        && let Some(view) = watched.fresh()
-        && view.shard == venue.shard
-        && min_index.is_none_or(|index| view.index >= index)
-        && let Some(range) = slot_query.range(&slug, &view)?
+    if let Some((watched, view)) = fresh_view(&call, &venue, min_index)
+        && let range = slot_query.range(&slug, &view)?
+        && range.from >= view.snapshot.first_day
     {
         if let Some(party) = &party {
             party.check(&view.snapshot.catalogue.definition, slot_query.product.as_deref())?;
@@ -209,22 +244,12 @@ async fn query_cluster(
     if let Some(party) = &party {
         party.check(&catalogue.definition, slot_query.product.as_deref())?;
     }
-    let max_slots = slot_query.max_slots(&catalogue);
-    let key = (venue.number, slot_query.product.clone(), slot_query.from, slot_query.to);
-    let days = (slot_query.product.clone(), slot_query.from, slot_query.to);
-    let (live, in_flight) = (&call.state.live, &call.state.in_flight);
-    let shared = live
-        .query_shared(key, max_slots, min_index, call.deadline, in_flight)
-        .await;
-    let shared = shared.map_err(|error| match error {
-        QueryError::Cluster(error) => call.query_problem(error),
-        QueryError::NoRoom => answer::no_memory(call),
-    })?;
-    let expected = match (&shared.answered.answer, slot_query.product) {
-        (Answer::Availability { slots, .. }, _) => expected_bytes(&catalogue.definition, slots),
-        (_, Some(product)) => return Err(unknown_product(slug, &product)),
-        (_, None) => return Err(unknown_venue(slug, "{venue}")),
+    let shared = slot_query.send(call, venue, &catalogue, min_index).await?;
+    let Answer::Availability { slots, .. } = &shared.answered.answer else {
+        return Err(slot_query.not_found(slug));
     };
+    let expected = expected_bytes(&catalogue.definition, slots);
+    let days = (slot_query.product, slot_query.from, slot_query.to);
     let (shard, index) = (shared.answered.shard, shared.answered.index);
     let coding = answer::coding(&call.headers, expected);
     let tag = answer::etag(shard, index, at_counter);
@@ -300,8 +325,8 @@ fn write_answer(
         let product = products.iter().find(|(product, _)| product.slug == slot.slot.product);
         let ended = !at_counter && product.is_some_and(|(product, _)| has_begun(product, slot, *time));
         let fits = units.map(|units| !ended && product.is_some_and(|(product, _)| fits(product, units, slot)));
-        let prices = product.map(|(_, prices)| prices.as_slice());
-        Slot::new(slot, prices).closed_if(ended).with_fits(fits)
+        let offer = product.map(|(product, prices)| (*product, prices.as_slice()));
+        Slot::new(slot, offer).closed_if(ended).with_fits(fits)
     });
     let is_wanted = |_, product: &ProductDefinition| wanted_product.as_ref().is_none_or(|slug| *slug == product.slug);
     let answer = Availability {

@@ -217,7 +217,7 @@ pub(crate) fn price_from(product: &ProductDefinition) -> i64 {
 }
 
 /// Whether the venue opens on this service day.
-fn is_open(venue: &VenueDefinition, day: ServiceDay) -> bool {
+pub(super) fn is_open(venue: &VenueDefinition, day: ServiceDay) -> bool {
     let opens = |opening: &rotunda_booking::catalogue::Opening| opening.days >> day.weekday() & 1 == 1;
     !venue.closed.contains(&day) && venue.opening.iter().any(opens)
 }

@@ -5,7 +5,9 @@
 
 use std::borrow::Cow;
 
+use rotunda_booking::catalogue::ProductDefinition;
 use rotunda_booking::command::Channel;
+use rotunda_booking::live::bookable_until;
 use rotunda_booking::outcome::{BookingStatus, BookingView, LineView, SlotStatus, SlotView, TicketStatus, TicketView};
 use rotunda_booking::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -348,6 +350,11 @@ pub(crate) struct Slot<'a> {
     /// When admission ends.
     #[schema(format = DateTime)]
     ends_at: String,
+    /// From this moment on, every channel except the counter is refused: the start, or for a day pass the end of
+    /// admission. A tour with too few visitors closes earlier, at its cutoff. Only in availability.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    bookable_until: Option<String>,
     status: SlotStatusName,
     /// Number of places.
     capacity: u32,
@@ -362,12 +369,21 @@ pub(crate) struct Slot<'a> {
 }
 
 impl<'a> Slot<'a> {
-    pub(crate) fn new(slot: &'a SlotView, prices: Option<&'a [UnitPrice]>) -> Self {
+    /// `offer` is the slot's product with the prices of its units.
+    pub(crate) fn new(slot: &'a SlotView, offer: Option<(&ProductDefinition, &'a [UnitPrice])>) -> Self {
+        let starts_at = slot.slot.start.to_rfc3339(slot.slot.offset_minutes);
+        let ends_at = slot.end.to_rfc3339(slot.slot.offset_minutes);
+        // For most slots it is the start, and copying that text is cheaper than formatting it again.
+        let bookable_until = offer.map(|(product, _)| match bookable_until(product, slot) {
+            until if until == slot.slot.start => starts_at.clone(),
+            until => until.to_rfc3339(slot.slot.offset_minutes),
+        });
         Self {
             id: slot.slot.to_text(),
             product: &slot.slot.product,
-            starts_at: slot.slot.start.to_rfc3339(slot.slot.offset_minutes),
-            ends_at: slot.end.to_rfc3339(slot.slot.offset_minutes),
+            starts_at,
+            ends_at,
+            bookable_until,
             status: match slot.status {
                 SlotStatus::Available => SlotStatusName::Available,
                 SlotStatus::Limited => SlotStatusName::Limited,
@@ -378,7 +394,7 @@ impl<'a> Slot<'a> {
             capacity: slot.capacity,
             vacancies: slot.vacancies,
             fits: None,
-            prices,
+            prices: offer.map(|(_, prices)| prices),
         }
     }
 

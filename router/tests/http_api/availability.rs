@@ -2,6 +2,8 @@
 //! keeps current. Without a change stream it queries the cluster. The last test is about the feed of booking events
 //! (`GET /v1/events`).
 
+mod days;
+
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 

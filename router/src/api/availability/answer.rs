@@ -311,8 +311,8 @@ pub(super) fn put_slots(
                 }
                 let ended = shown.begun && !range.at_counter;
                 let fits = (!units.is_empty()).then(|| !ended && fits(product, units, &shown.view));
-                let slot = Slot::new(&shown.view, Some(&prices)).closed_if(ended).with_fits(fits);
-                put_json(&mut day, &slot);
+                let slot = Slot::new(&shown.view, Some((product, &prices)));
+                put_json(&mut day, &slot.closed_if(ended).with_fits(fits));
             }
             day
         };
@@ -344,8 +344,12 @@ pub(super) fn expected_bytes(view: &View, range: &Range) -> usize {
 
 /// An upper limit for the size of a slot of this product, in bytes.
 pub(super) fn slot_bytes(product: &ProductDefinition) -> usize {
-    // 60 bytes for a price without its unit's id, 220 for the other fields without the product's id, which occurs
-    // twice.
-    let units = product.units.iter().map(|unit| 60 + unit.slug.len());
-    220 + 2 * product.slug.len() + units.sum::<usize>()
+    // 49 bytes for a price without its amount and its unit's id, 265 for the other fields without the product's id,
+    // which occurs twice.
+    let digits = |price: i64| price.checked_ilog10().unwrap_or(0) as usize + 1;
+    let units = product
+        .units
+        .iter()
+        .map(|unit| 49 + digits(unit.price) + unit.slug.len());
+    265 + 2 * product.slug.len() + units.sum::<usize>()
 }

@@ -36,7 +36,7 @@ pub(super) fn sold_later<'a>(
     let products = products.filter(|(position, product)| is_wanted(*position, product));
     // Fast path: most requests are for the next days, and need no time zone calculation. The venue's current service
     // day is at most two days before the current day in UTC.
-    let earliest_today = ServiceDay(i32::try_from(now.0.div_euclid(DAY_MILLIS)).unwrap_or(i32::MAX)).plus_days(-2);
+    let earliest_today = day_in_utc(now).plus_days(-2);
     let mut products = products
         .filter(|(_, product)| product.sold_through(earliest_today) < to)
         .peekable();
@@ -58,4 +58,9 @@ pub(super) fn sold_later<'a>(
             }
         })
         .collect()
+}
+
+/// The date in UTC at an instant.
+pub(super) fn day_in_utc(now: Timestamp) -> ServiceDay {
+    ServiceDay(i32::try_from(now.0.div_euclid(DAY_MILLIS)).unwrap_or(i32::MAX))
 }

@@ -139,12 +139,13 @@ pub(crate) async fn stream(call: Call, PathParams(slug): PathParams<String>) -> 
             ));
         }
     };
-    let Some(range) = slot_query.range(&slug, &view)? else {
+    let range = slot_query.range(&slug, &view)?;
+    if range.from < view.snapshot.first_day {
         return Err(invalid_parameter(
             "from",
             "a stream can start yesterday at the earliest",
         ));
-    };
+    }
     let mut keepalive = interval_at(Instant::now() + KEEPALIVE_INTERVAL, KEEPALIVE_INTERVAL);
     keepalive.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let events = EventStream {
@@ -388,7 +389,8 @@ fn write_changes(view: &View, range: &Range, sent_index: u64) -> Vec<u8> {
             .changes(range, sent_index)
             .map(|(position, shown)| {
                 let ended = shown.begun && !range.at_counter;
-                Slot::new(&shown.view, prices.get(position).map(Vec::as_slice)).closed_if(ended)
+                let prices = prices.get(position).map(Vec::as_slice);
+                Slot::new(&shown.view, definition.products.get(position).zip(prices)).closed_if(ended)
             })
             .collect(),
         gone: view
