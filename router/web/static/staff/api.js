@@ -26,10 +26,10 @@ export const hasStatus = (error, ...statuses) => error instanceof ApiError && st
  * @template T
  * @param {string} method
  * @param {string} path
- * @param {{ body?: object, key?: string, timeoutMs?: number, onHeaders?: (headers: Headers) => void }} [options]
+ * @param {import('./types.js').RequestOptions} [options]
  * @returns {Promise<T>}
  */
-export async function request(method, path, { body, key, timeoutMs = 15_000, onHeaders } = {}) {
+export async function request(method, path, { body, key, anonymous, timeoutMs = 15_000, onHeaders } = {}) {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeoutMs);
   let response, json;
@@ -37,7 +37,7 @@ export async function request(method, path, { body, key, timeoutMs = 15_000, onH
     response = await fetch(path, {
       method,
       headers: {
-        'Rotunda-Staff': '1',
+        ...(!anonymous && { 'Rotunda-Staff': '1' }),
         'Accept-Language': language,
         ...(key && { 'Idempotency-Key': key }),
         ...(body && { 'Content-Type': 'application/json' }),

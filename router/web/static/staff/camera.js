@@ -106,7 +106,7 @@ export class Camera extends Component {
               <p>${text(isSecureContext ? 'cameraFailed' : 'needsHttps')}</p>
               ${isSecureContext && html`<button onClick=${this.restart}>${text('tryAgain')}</button>`}
             </div>`
-          : html`<svg viewBox="50 50 220 220" aria-hidden="true">
+          : html`<svg viewBox="30 30 260 260" aria-hidden="true">
               <path fill="none" stroke="#fff" stroke-width="6" d="M74 108V74h34M212 74h34v34M246 212v34h-34M108 246H74v-34" />
             </svg>`
       }

@@ -42,8 +42,9 @@ async function openLink(link) {
   try {
     const session = await previewSession(code);
     const id = session.venues[0] ?? '';
+    // The API would refuse the cookie of an ended session even on this public route.
     /** @type {{ name: string, city: string }} */
-    const venue = await request('GET', `/v1/venues/${encodeURIComponent(id)}`);
+    const venue = await request('GET', `/v1/venues/${encodeURIComponent(id)}`, { anonymous: true });
     const place = [venue.name, venue.city].filter(Boolean).join(', ');
     const stranded = await countUnsentElsewhere(id).catch(() => 0);
     update({ busy: false, offer: { code, session, place, stranded } });
@@ -70,10 +71,10 @@ const notes = () => html`
 
 /** @param {Offer} offer */
 function offerScreen(offer) {
-  const { name, expires_at: expiresAt, invited_by: sender } = offer.session;
+  const { name, role, expires_at: expiresAt, invited_by: sender } = offer.session;
   return html`
     <h1>${filled('useThisPhone', { name })}</h1>
-    <p>${filled('canScanUntil', { place: offer.place, date: formatTime(Date.parse(expiresAt), 'date') })}</p>
+    <p>${filled(role === 'gate' ? 'canScanUntil' : 'signedInUntil', { place: offer.place, date: formatTime(Date.parse(expiresAt), 'date') })}</p>
     ${offer.stranded > 0 && html`<p class="problem">${filled('strandedScans', { n: offer.stranded })}</p>`}
     ${notes()}
     <button class="main" onClick=${() => accept(offer)}>${text('startScanning')}</button>

@@ -20,6 +20,17 @@ export interface Problem {
   errors?: { pointer?: string }[];
 }
 
+export interface RequestOptions {
+  body?: object;
+  /** The `Idempotency-Key`. */
+  key?: string;
+  /** Omits the header without which the cookie does not count. */
+  anonymous?: boolean;
+  timeoutMs?: number;
+  /** Receives the headers of a successful response. */
+  onHeaders?: (headers: Headers) => void;
+}
+
 export interface Settings {
   session: Session;
   signInKey: string;

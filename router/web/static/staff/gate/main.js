@@ -62,7 +62,7 @@ async function start() {
   changes.addEventListener('bundle', updateWorker);
   draw();
 
-  listenToHandScanner(onCode);
+  listenToHandScanner((code) => onCode(code, false));
   addEventListener('keydown', ({ key }) => key === 'Escape' && backToScanning());
   for (const type of ['click', 'keydown']) addEventListener(type, enableSound);
   addEventListener('online', sync);

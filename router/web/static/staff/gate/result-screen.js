@@ -10,7 +10,7 @@ import { openDetails } from './details-screen.js';
 import { shape, unitName, venueTime } from './parts.js';
 import { show, submit, undo } from './scanning.js';
 import { kindOf } from './sounds.js';
-import { state, update } from './state.js';
+import { isFull, state, update } from './state.js';
 import { hasPassed } from './verdict.js';
 
 /** @param {Verdict} verdict */
@@ -34,10 +34,15 @@ const isToday = (/** @type {number} */ at) => venueTime(at, 'day') === venueTime
  * @returns {{ fact?: string, reason: unknown }}
  */
 function explain({ verdict, first, party, from, until }) {
+  if (verdict === 'full') {
+    const n = state.occupancy?.inside ?? 0;
+    return { fact: text('wait'), reason: isFull() ? filled('fullCount', { n }) : text('fullReason') };
+  }
   const at = { used: first?.at, early: from, late: until }[/** @type {string} */ (verdict)];
   if (at === undefined) {
-    const reason = verdict === 'early' || verdict === 'late' ? '' : text(`${/** @type {'used'} */ (verdict)}Reason`);
-    return { fact: verdict === 'full' ? text('wait') : undefined, reason };
+    return {
+      reason: verdict === 'early' || verdict === 'late' ? '' : text(`${/** @type {'used'} */ (verdict)}Reason`),
+    };
   }
   const fact = venueTime(at, isToday(at) ? 'time' : 'day');
   // The two clocks may differ by a second, but a past event must not read "in 1 second".

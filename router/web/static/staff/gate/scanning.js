@@ -14,7 +14,7 @@ import { hasPassed, judgeOffline, outcomeOnline, shouldUpload } from './verdict.
 
 const CHECK_TIMEOUT_MS = 1_500;
 const ACCEPTED_SHOWN_MS = 2_000;
-/** A code is ignored until it has not been read for this long, or a camera would turn "Let in" into "Used". */
+/** A repeated code is ignored for this long, or a camera would turn "Let in" into "Used". */
 const REPEAT_MS = 5_000;
 /** Actions run one at a time. Further ones are dropped without a result, so the staff scan again. */
 const MAX_WAITING = 8;
@@ -53,13 +53,17 @@ function enqueue(action) {
   });
 }
 
-/** @param {string} text From the camera or a hand scanner. */
-export function onCode(text) {
+/**
+ * @param {string} text
+ * @param {boolean} [isInView] The camera reports a code as long as it sees it; a hand scanner once for each try.
+ */
+export function onCode(text, isInView = true) {
   if (waiting >= MAX_WAITING) return;
   const at = performance.now();
   for (const [code, readAt] of lastRead) if (at - readAt > REPEAT_MS) lastRead.delete(code);
-  if (!lastRead.has(text)) submit(text);
-  lastRead.set(text, at);
+  const isNew = !lastRead.has(text);
+  if (isNew || isInView) lastRead.set(text, at);
+  if (isNew) submit(text);
 }
 
 /**
@@ -85,18 +89,18 @@ async function scanTicket(scanned, letIn) {
   const base = { venue, text, ticket, letIn, gate: gateName(), direction: direction(), at: now() };
   let scan = await addScan(venue, ticket, (earlier) => {
     const outcome = judgeOffline(reading, base, earlier, state.bundle);
+    const todo = shouldUpload(reading, outcome) ? 'upload' : undefined;
     // The server would admit the ticket again as long as it lacks this phone's earlier scans of it.
-    if (state.online && text && !earlier.some(({ todo }) => todo)) {
-      return { ...base, outcome, todo: 'upload', requested: true, checkingSince: Date.now() };
-    }
-    return { ...base, outcome, todo: shouldUpload(reading, outcome) ? 'upload' : undefined };
+    if (!state.online || !text || earlier.some((other) => other.todo)) return { ...base, outcome, todo };
+    // If the response is lost, the server may have accepted a ticket that the gate then refuses.
+    return { ...base, outcome, todo: todo ?? 'annul', requested: true, checkingSince: Date.now() };
   });
   if (scan.requested) scan = await checkOnline(scan);
   return { scan, outcome: scan.outcome };
 }
 
 /**
- * Without a response the offline outcome stands, and the scan is uploaded later under the same number.
+ * Without a response the offline outcome stands, and the scan is sent later under the same number.
  * @param {Scan} scan
  */
 async function checkOnline(scan) {

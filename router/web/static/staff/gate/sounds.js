@@ -18,6 +18,7 @@ let audio;
 
 /** Browsers start sound only during a tap or a key press. */
 export function enableSound() {
+  if (!window.AudioContext) return;
   audio ??= new AudioContext();
   if (audio.state !== 'running') audio.resume().catch(() => {});
 }

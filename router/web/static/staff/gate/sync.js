@@ -17,7 +17,7 @@ const SHORT_INTERVAL_MS = 5_000;
 const BUNDLE_INTERVAL_MS = 300_000;
 const BATCH_SIZE = 100;
 /** An online check that began longer ago belongs to a page that was closed. */
-const ABANDONED_MS = 5_000;
+const ABANDONED_MS = 20_000;
 
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let timer;
@@ -58,7 +58,7 @@ export function sync() {
   running ??= (async () => {
     while (isRequested) {
       isRequested = false;
-      await exchange().catch((error) => (error instanceof ApiError ? goOffline(error) : console.error(error)));
+      await exchange().catch(goOffline);
       await refreshUnsent();
     }
     running = undefined;
@@ -71,8 +71,12 @@ async function exchange() {
   const { day } = await fetchOccupancy();
   if (!state.online) bundleDueAt = 0;
   // The bundle does not wait for the scans: neither failure should prevent the other request.
-  const [failure] = (await Promise.allSettled([sendScans(), refreshBundle(day)])).filter((part) => 'reason' in part);
-  if (failure) throw failure.reason;
+  for (const part of await Promise.allSettled([sendScans(), refreshBundle(day)])) {
+    if (part.status === 'fulfilled') continue;
+    if (hasStatus(part.reason, 0, 401, 403, 429, 502, 503, 504)) throw part.reason;
+    // Online checks still work, for example at a venue that has no key for a bundle.
+    console.error(part.reason);
+  }
   update({ online: true, sessionEnded: false });
 }
 
@@ -94,15 +98,21 @@ async function refreshBundle(day) {
   changes.dispatchEvent(new Event('bundle'));
 }
 
+/**
+ * Leaves out scans that are being checked online: an upload that overtook the check would bypass the building's limit.
+ * @param {'upload' | 'annul'} todo
+ */
+async function dueScans(todo) {
+  const scans = await store.findScans('todo', [venue, todo], BATCH_SIZE);
+  return scans.filter(({ checkingSince = -Infinity }) => Math.abs(Date.now() - checkingSince) > ABANDONED_MS);
+}
+
 async function sendScans() {
   let hasSent = false;
   for (;;) {
-    const annulments = await store.findScans('todo', [venue, 'annul'], BATCH_SIZE);
+    const annulments = await dueScans('annul');
     for (const scan of annulments) await annul(scan);
-    // An upload would bypass the building's limit if it overtook the online check of the same scan.
-    const uploads = (await store.findScans('todo', [venue, 'upload'], BATCH_SIZE)).filter(
-      ({ checkingSince = -Infinity }) => Math.abs(Date.now() - checkingSince) > ABANDONED_MS,
-    );
+    const uploads = await dueScans('upload');
     if (uploads.length > 0) await upload(uploads);
     else if (annulments.length === 0) break;
     hasSent = true;
