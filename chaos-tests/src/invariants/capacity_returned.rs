@@ -175,7 +175,7 @@ fn follow_leg(
     let (from, to) = match change {
         // A leg whose hold has expired may take its places again, if they are free.
         LegChange::Held(_) => (known.map(|_| Expired), Held),
-        LegChange::Pinned(_) => (Some(Held), Held),
+        LegChange::Extended(_) | LegChange::Pinned(_) => (Some(Held), Held),
         LegChange::Sold(_) => (Some(Held), Confirmed),
         LegChange::Returned(_) => (Some(Held), Released),
         LegChange::Cancelled(..) | LegChange::Exchanged(_) => (Some(Confirmed), Confirmed),

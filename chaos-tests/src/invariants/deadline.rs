@@ -49,7 +49,9 @@ fn check_step(shard: u64, step: &Step, deadlines: &mut FxHashMap<BookingId, Time
     };
     for change in &step.legs {
         match change {
-            LegChange::Held(view) => deadlines.insert(view.id, view.expires_at.unwrap_or(Timestamp(i64::MAX))),
+            LegChange::Held(view) | LegChange::Extended(view) => {
+                deadlines.insert(view.id, view.expires_at.unwrap_or(Timestamp(i64::MAX)))
+            }
             change => deadlines.insert(change.booking(), Timestamp(i64::MAX)),
         };
     }

@@ -302,7 +302,7 @@ impl HoldDeadlines {
                 due: 0,
                 legs: Vec::new(),
             };
-            step.legs = self.legs.follow(&step.command.operation, step.effect(), &read);
+            step.legs = self.legs.follow(&step.command.operation, step.effect(), now, &read);
             self.follow(&mut step);
             self.legs.expired(&step.expired);
             steps.push(step);
@@ -319,7 +319,7 @@ impl HoldDeadlines {
             (Operation::Order(_), Some(_)) => {
                 for change in &step.legs {
                     match change {
-                        LegChange::Held(view) => self.hold(venue, view),
+                        LegChange::Held(view) | LegChange::Extended(view) => self.hold(venue, view),
                         change => self.forget(venue, change.booking()),
                     }
                 }

@@ -7,12 +7,14 @@
 //! lines and tickets; these are read from the state built by replaying the log, which already reflects every command of
 //! the current log entry.
 
+use rotunda_booking::catalogue::bounds::MAX_HOLD_MINUTES;
 use rotunda_booking::command::Operation;
 use rotunda_booking::ids::BookingId;
 use rotunda_booking::orders::{
-    ExchangeAnswer, Leg, LegProgress, LegReplyView, LegStep, LegView, OrderCommand, OrderView,
+    ExchangeAnswer, Leg, LegProgress, LegReplyView, LegStep, LegView, OrderCommand, OrderView, Report,
 };
 use rotunda_booking::outcome::{BookingStatus, BookingView, Outcome};
+use rotunda_booking::time::Timestamp;
 use rustc_hash::FxHashMap;
 
 /// A change of a leg's places.
@@ -20,6 +22,8 @@ use rustc_hash::FxHashMap;
 pub enum LegChange {
     /// The leg holds its places: for the first time, or again after its hold had expired.
     Held(Box<BookingView>),
+    /// The hold has a later deadline.
+    Extended(Box<BookingView>),
     /// The hold no longer expires.
     Pinned(BookingId),
     /// The leg is confirmed and has tickets.
@@ -37,7 +41,7 @@ impl LegChange {
     #[must_use]
     pub fn booking(&self) -> BookingId {
         match self {
-            Self::Held(view) | Self::Sold(view) | Self::Exchanged(view) => view.id,
+            Self::Held(view) | Self::Extended(view) | Self::Sold(view) | Self::Exchanged(view) => view.id,
             Self::Pinned(id) | Self::Returned(id) | Self::Cancelled(id, _) => *id,
         }
     }
@@ -58,7 +62,7 @@ struct Known {
     state: Leg,
     /// The hold has expired, and its places are free.
     is_expired: bool,
-    /// The booking when it was first held.
+    /// The booking when it was first held, with its current deadline.
     view: BookingView,
     /// Indexes of the cancellations that were carried out.
     cancelled: Vec<u16>,
@@ -67,20 +71,38 @@ struct Known {
 }
 
 impl LegFollower {
-    /// The changes that a command made. `read` reads a booking in the state after the command's entry.
+    /// The changes that a command made at the log time `now`. `read` reads a booking in the state after the command's entry.
     pub(super) fn follow(
         &mut self,
         operation: &Operation,
         effect: Option<&Outcome>,
+        now: Timestamp,
         read: impl Fn(BookingId) -> Option<BookingView>,
     ) -> Vec<LegChange> {
         let mut changes = Vec::new();
         match (operation, effect) {
             (operation, Some(Outcome::Booking(view))) if holds_leg(operation) => self.hold(view.clone(), &mut changes),
-            (Operation::Order(_), Some(Outcome::Order(order))) => self.follow_home(order, &read, &mut changes),
+            (Operation::Order(command), Some(Outcome::Order(order))) => {
+                self.follow_home(order, &read, &mut changes);
+                if let OrderCommand::Report {
+                    report: Report::Extended { .. },
+                    ..
+                } = **command
+                    && let Some(booking) = order.order.legs.first().and_then(|leg| leg.booking)
+                {
+                    self.extend(booking, order.order.expires_at, now, &mut changes);
+                }
+            }
             (Operation::Order(command), Some(Outcome::Leg(leg))) => {
                 self.advance(leg.booking, leg.state, &read, &mut changes);
                 self.change(command, leg, &read, &mut changes);
+                if let OrderCommand::Leg {
+                    step: LegStep::Extend { until },
+                    ..
+                } = **command
+                {
+                    self.extend(leg.booking, until, now, &mut changes);
+                }
             }
             _ => {}
         }
@@ -114,6 +136,21 @@ impl LegFollower {
             exchanged: Vec::new(),
         };
         self.legs.insert(known.view.id, known);
+    }
+
+    /// Follows an extension that was not refused. A leg whose hold had expired has taken its places again.
+    fn extend(&mut self, booking: BookingId, until: Timestamp, now: Timestamp, changes: &mut Vec<LegChange>) {
+        let known = self.legs.get_mut(&booking);
+        let Some(known) = known.filter(|known| known.state == Leg::Held && until > now) else {
+            return;
+        };
+        let until = until.min(now.plus_minutes(MAX_HOLD_MINUTES));
+        known.view.expires_at = known.view.expires_at.max(Some(until));
+        let view = Box::new(known.view.clone());
+        changes.push(match std::mem::replace(&mut known.is_expired, false) {
+            true => LegChange::Held(view),
+            false => LegChange::Extended(view),
+        });
     }
 
     /// Follows the first leg of an order. It is in the order's shard and changes together with the order.

@@ -144,7 +144,7 @@ impl Pools {
                     self.hold(step.command.venue, view);
                     self.sell(view.id);
                 }
-                LegChange::Pinned(_) => {}
+                LegChange::Extended(_) | LegChange::Pinned(_) => {}
             }
         }
         match (&step.command.operation, outcome) {

@@ -152,7 +152,7 @@ impl Sale<'_> {
             leg: 1,
             booking: booking.id,
             total: booking.total,
-            lines: booking.lines.len() as u16,
+            lines: booking.lines,
         };
         self.report(home, &order, held)
     }

@@ -1,10 +1,10 @@
 //! Places orders as the routers' HTTP API does. The first venue is the order's home: its shard creates the order and
 //! holds the first leg, the places at this venue. Then each other venue holds its places. If one refuses, the order is
-//! released.
+//! released. Also extends orders and sets their contacts.
 
 use rotunda_booking::command::{Channel, HoldRequest, LineRequest};
 use rotunda_booking::ids::{CommandKey, VenueNo};
-use rotunda_booking::orders::{LegPlaces, NewLeg, NewOrder, OrderCommand, OrderView, Report};
+use rotunda_booking::orders::{Contact, LegPlaces, NewLeg, NewOrder, OrderCommand, OrderId, OrderView, Report};
 use rotunda_booking::outcome::{Outcome, RefusalCode};
 use rotunda_payments::worker::{ClusterError, Reads};
 
@@ -24,10 +24,7 @@ pub struct PlannedOrder {
 impl PlannedOrder {
     /// The key of a command about a leg.
     fn key_of(&self, leg: u16) -> CommandKey {
-        let mut key = [0; 16];
-        key[..8].copy_from_slice(&self.key.to_be_bytes());
-        key[8..10].copy_from_slice(&leg.to_be_bytes());
-        CommandKey(key)
+        command_key(self.key, leg)
     }
 
     fn places(&self, lines: &[LineRequest]) -> LegPlaces {
@@ -42,7 +39,52 @@ impl PlannedOrder {
     }
 }
 
+/// The key of a step of a request.
+fn command_key(request: u64, step: u16) -> CommandKey {
+    let mut key = [0; 16];
+    key[..8].copy_from_slice(&request.to_be_bytes());
+    key[8..10].copy_from_slice(&step.to_be_bytes());
+    CommandKey(key)
+}
+
 impl Router {
+    /// Extends the time to pay, unless a venue refuses. `key` identifies the request.
+    ///
+    /// # Errors
+    /// If the cluster does not answer.
+    pub async fn extend(&self, order: OrderId, key: u64) -> Result<(), ClusterError> {
+        let found = self.worker.order(order).await?;
+        let Ok(report) = self.worker.extend_legs(&found).await? else {
+            return Ok(());
+        };
+        let command = OrderCommand::Report {
+            order,
+            nonce: 0,
+            report,
+        };
+        let extended = self
+            .cluster
+            .submit_command(Some(command_key(key, 0)), order.venue, command);
+        extended.await.map(drop)
+    }
+
+    /// Sets a contact. Nodes cannot read contacts, so any bytes will do. `key` identifies the request.
+    ///
+    /// # Errors
+    /// If the cluster does not answer.
+    pub async fn set_contact(&self, order: OrderId, key: u64) -> Result<(), ClusterError> {
+        let contact = Contact {
+            sealed: key.to_be_bytes().to_vec(),
+            wrapped_key: vec![7; 32],
+            key_number: 1,
+        };
+        let command = OrderCommand::SetContact { order, contact };
+        let set = self
+            .cluster
+            .submit_command(Some(command_key(key, 0)), order.venue, command);
+        set.await.map(drop)
+    }
+
     /// Places an order. If a venue refuses, for instance because it is sold out, the inner result is the refusal's
     /// code.
     ///
@@ -82,7 +124,7 @@ impl Router {
                     leg,
                     booking: booking.id,
                     total: booking.total,
-                    lines: u16::try_from(booking.lines.len()).unwrap_or(u16::MAX),
+                    lines: booking.lines,
                 },
                 Outcome::Refused(refusal) => {
                     let released = self.worker.report(order.id, Report::Released).await?;

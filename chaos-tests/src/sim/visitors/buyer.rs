@@ -1,5 +1,5 @@
 //! Buyers of orders. Each places orders over one or two venues, sometimes a bundle, pays at the provider and confirms.
-//! Some release the order, leave without paying, pay twice or too late, or never come back after they have paid. Some
+//! Some leave an address or take more time. Some release the order, leave without paying, pay twice or too late, or never come back after they have paid. Some
 //! cancel an order later, or a line of it, or exchange places for others. If a router dies during a request, the buyer
 //! repeats the request, perhaps at the other router; releases and cancellations are not repeated.
 
@@ -30,6 +30,8 @@ const CONFIRMATIONS: u32 = 6;
 /// How long some buyers wait on the provider's page before they pay. Museums hold an order's places for a minute, so
 /// this money often arrives late.
 const HESITATION: (Duration, Duration) = (Duration::from_secs(55), Duration::from_secs(90));
+/// How long a buyer waits before an extension. Some come after the minute for which museums hold the places.
+const BEFORE_EXTENSION: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(70));
 /// Number of latest orders that a buyer may cancel.
 const MAX_ORDERS: usize = 8;
 
@@ -104,6 +106,7 @@ impl Buyer {
         }
         let Some(planned) = self.plan() else { return };
         let Some(order) = self.place(planned).await else { return };
+        self.fill_in_form(order.id).await;
         match self.rng.below(100) {
             // Leaves. The order expires by itself.
             0..6 => {}
@@ -112,6 +115,32 @@ impl Buyer {
                 released.await;
             }
             _ => self.pay(order.id).await,
+        }
+    }
+
+    /// Sometimes sets a contact, and sometimes extends the time to pay.
+    async fn fill_in_form(&self, order: OrderId) {
+        // A stream of its own, so that the other choices of the step stay the same for a seed.
+        let mut rng = SeededRng::stream(order.secret, "form");
+        if rng.per_mille(300) {
+            let key = rng.number();
+            let set = self
+                .routers
+                .handle(move |router| async move { router.set_contact(order, key).await });
+            set.await;
+        }
+        if !rng.per_mille(120) {
+            return;
+        }
+        sleep(rng.duration(BEFORE_EXTENSION.0, BEFORE_EXTENSION.1)).await;
+        let key = rng.number();
+        for _ in 0..ATTEMPTS {
+            let extended = self
+                .routers
+                .handle(move |router| async move { router.extend(order, key).await });
+            if let Some(Ok(())) = extended.await {
+                return;
+            }
         }
     }
 
@@ -179,7 +208,7 @@ impl Buyer {
         for _ in 0..ATTEMPTS {
             let payment = NewPayment {
                 provider: PROVIDER.to_owned(),
-                return_url: "http://shop/return".to_owned(),
+                return_url: "http://shop/return?code={return_code}".to_owned(),
                 own_form: false,
             };
             let paying = self.report(order, Report::PaymentRequested(payment)).await;
