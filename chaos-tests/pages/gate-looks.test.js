@@ -14,6 +14,7 @@ const stories = await setUpStories({
     museum('tides'),
     museum('hostile', { name: HOSTILE, units: [{ id: 'adult', type: 'ADULT', price: 0, name: HOSTILE }] }),
   ),
+  nodes: 1,
   shards: 1,
 });
 const { admitElsewhere, book, link, openGate, openPhone, signIn } = gateStories(stories);
@@ -75,22 +76,27 @@ for (const [look, options] of Object.entries({ light: {}, dark: { dark: true }, 
   });
 }
 
-for (const locale of ['de-AT', 'fr', 'es-MX', 'pt-BR', 'ja']) {
-  test(`the examples fit 320 px in the language of the browser: ${locale}`, async (t) => {
-    const gate = await openGate(t, 'tides', { locale });
-    assert.equal(await gate.page.locator('html').getAttribute('lang'), locale.slice(0, 2));
+test('the examples fit 320 px in the first language of the browser that the gate has', async (t) => {
+  const gate = await openGate(t, 'tides');
+  await gate.context.addInitScript(() => {
+    Object.defineProperty(navigator, 'languages', { value: ['fi', localStorage.getItem('story.locale'), 'en'] });
+  });
+  for (const locale of ['de-AT', 'fr', 'es-MX', 'pt-BR', 'ja']) {
+    await gate.page.evaluate((tag) => localStorage.setItem('story.locale', tag), locale);
+    await gate.page.reload();
     await gate.openMenu();
-    await checkFit(gate.page, 'menu');
+    assert.equal(await gate.page.locator('html').getAttribute('lang'), locale.slice(0, 2));
+    await checkFit(gate.page, `menu in ${locale}`);
     await gate.page.locator('main > button').click();
     for (let example = 0; example < 7; example += 1) {
-      await checkFit(gate.page, `example ${example}`);
+      await checkFit(gate.page, `example ${example} in ${locale}`);
       await screenshot(gate.page, `gate-${locale}-${example}`);
       await gate.page.locator('footer button').dispatchEvent('click');
     }
     await gate.page.locator('fieldset').first().waitFor();
-    assert.deepEqual(await gate.storedScans(), []);
-  });
-}
+  }
+  assert.deepEqual(await gate.storedScans(), []);
+});
 
 test('hostile names stay text', async (t) => {
   const [fresh, used] = (await book('hostile', { adult: 2 })).tickets;

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { Gate, HOUR_MS, catalogueOf, forge, gateStories, museum } from './gate-support.js';
 import { serve, setUpStories, until } from './support/index.js';
 
-const stories = await setUpStories({ catalogue: catalogueOf(museum('tides'), museum('busy')), shards: 1 });
+const stories = await setUpStories({ catalogue: catalogueOf(museum('tides'), museum('busy')), nodes: 1, shards: 1 });
 const { api } = stories;
 const { admitElsewhere, book, link, openGate, openPhone, recorded, signIn } = gateStories(stories);
 

@@ -16,6 +16,7 @@ writeVideo(video, 'nothing yet');
 
 const stories = await setUpStories({
   catalogue: catalogueOf(museum('tides'), museum('small', { building_capacity: 1 })),
+  nodes: 1,
   shards: 1,
   browserFlags: ['--use-fake-device-for-media-stream', `--use-file-for-fake-video-capture=${video}`],
 });
