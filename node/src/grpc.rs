@@ -13,6 +13,7 @@ mod members;
 pub mod raft;
 mod refused_connections;
 pub mod routers;
+mod sessions;
 
 use tokio::sync::watch;
 

@@ -17,6 +17,7 @@ pub mod networks;
 pub(crate) mod node_status;
 pub mod node_versions;
 pub mod relocate;
+pub mod sessions;
 pub mod token_names;
 pub mod tokens;
 pub mod version;

@@ -10,6 +10,7 @@ use crate::error::WireError;
 use crate::limits::{ClusterLimit, ClusterLimits};
 use crate::proto::{admin, booking};
 use crate::rejection::{Rejection, RejectionKind};
+use crate::session::SessionInfo;
 use crate::shard_map::{NodeInfo, ReplicaInfo, ShardInfo, ShardMap, VenueInfo};
 use crate::token::{AuditStamp, Holder, NewToken, TokenInfo, role_from_number};
 
@@ -51,11 +52,15 @@ impl TryFrom<admin::ShardMap> for ShardMap {
             .into_iter()
             .filter(|token| role_from_number(token.role).is_some());
         let tokens = known.map(TokenInfo::try_from).collect::<Result<_, _>>()?;
+        let sessions = map.sessions.into_iter();
+        let known = sessions.filter(|session| role_from_number(session.role).is_some());
+        let sessions = known.map(SessionInfo::try_from).collect::<Result<_, _>>()?;
         let limits = map.limits.map(ClusterLimits::from).unwrap_or_default();
         let cluster_version = map.cluster_version;
         let map = ShardMap::new(map.version, map.cluster, nodes, shards, venues)?;
         Ok(map
             .with_tokens(tokens)
+            .with_sessions(sessions)
             .with_limits(limits)
             .with_cluster_version(cluster_version)
             .with_wanted(wanted))
@@ -97,6 +102,7 @@ impl From<&ShardMap> for admin::ShardMap {
             cluster_version: map.cluster_version(),
             token_changes: None,
             meta_wanted: map.wanted(0).unwrap_or(0),
+            sessions: map.sessions().iter().map(admin::Session::from).collect(),
         }
     }
 }
@@ -235,11 +241,11 @@ impl From<ClusterLimit> for admin::Limit {
 }
 
 /// The name, or `None` if it is empty.
-fn named(text: String) -> Option<Arc<str>> {
+pub(crate) fn named(text: String) -> Option<Arc<str>> {
     (!text.is_empty()).then(|| text.into())
 }
 
-fn digest(field: &'static str, bytes: &[u8]) -> Result<[u8; 32], WireError> {
+pub(crate) fn digest(field: &'static str, bytes: &[u8]) -> Result<[u8; 32], WireError> {
     bytes.try_into().map_err(|_| WireError::Field {
         field,
         detail: format!("{} bytes instead of 32", bytes.len()),

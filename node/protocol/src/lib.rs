@@ -9,7 +9,7 @@
 //! - [`client`]: the cluster client. It finds the leader of a venue's shard and retries the same command until a
 //!   deadline.
 //! - [`dial`]: how the client connects to nodes, with or without TLS.
-//! - [`token`], [`limits`]: access tokens and quotas, which reach the routers with the shard map.
+//! - [`token`], [`session`], [`limits`]: access tokens, sessions and quotas, which reach the routers with the shard map.
 //! - [`ledger`]: the lines of a venue's ledger and their hash chain, for tools that verify them.
 //! - [`version`]: the formats that a binary can read, and the one that the cluster writes.
 //! - [`trace_context`]: the trace that a call belongs to.
@@ -29,6 +29,7 @@ pub mod ledger;
 pub mod limits;
 pub mod proto;
 pub mod rejection;
+pub mod session;
 pub mod shard_map;
 pub mod timer;
 pub mod token;

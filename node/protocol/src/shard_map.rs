@@ -14,6 +14,7 @@ use std::sync::Arc;
 use rotunda_booking::ids::VenueNo;
 
 use crate::limits::ClusterLimits;
+use crate::session::SessionInfo;
 use crate::token::{Holder, TokenInfo};
 use crate::version::INITIAL_VERSION;
 
@@ -30,6 +31,8 @@ pub struct ShardMap {
     tokens: Arc<Vec<TokenInfo>>,
     // Digest of the secret -> holder, for valid tokens only.
     holders: Arc<BTreeMap<[u8; 32], Arc<Holder>>>,
+    // Sorted by name.
+    sessions: Arc<Vec<SessionInfo>>,
     limits: Arc<ClusterLimits>,
     // 0 before there is a map.
     cluster_version: u32,
@@ -177,6 +180,7 @@ impl ShardMap {
             slugs,
             tokens: Arc::default(),
             holders: Arc::default(),
+            sessions: Arc::default(),
             limits: Arc::default(),
             cluster_version: INITIAL_VERSION,
             wanted: BTreeMap::new(),
@@ -210,6 +214,30 @@ impl ShardMap {
         });
         let tokens = kept.chain(self.tokens.iter()).cloned().collect();
         self.with_tokens(tokens)
+    }
+
+    /// Returns the map with these sessions, which may be in any order.
+    #[must_use]
+    pub fn with_sessions(mut self, mut sessions: Vec<SessionInfo>) -> Self {
+        sessions.sort_by(|one, other| one.name.cmp(&other.name));
+        self.sessions = Arc::new(sessions);
+        self
+    }
+
+    /// Like [`ShardMap::with_token_changes`], for sessions. No session has the name of a token, so both share the list
+    /// `removed`.
+    #[must_use]
+    pub(crate) fn with_session_changes(mut self, before: &Self, removed: &[String]) -> Self {
+        if self.sessions.is_empty() && removed.is_empty() {
+            self.sessions = before.sessions.clone();
+            return self;
+        }
+        let removed: BTreeSet<&str> = removed.iter().map(String::as_str).collect();
+        let is_kept =
+            |session: &&SessionInfo| !removed.contains(&*session.name) && self.session(&session.name).is_none();
+        let kept = before.sessions.iter().filter(is_kept);
+        let sessions = kept.chain(self.sessions.iter()).cloned().collect();
+        self.with_sessions(sessions)
     }
 
     /// Returns the map with these quotas.
@@ -323,6 +351,19 @@ impl ShardMap {
     #[must_use]
     pub fn holder(&self, digest: &[u8; 32]) -> Option<&Arc<Holder>> {
         self.holders.get(digest)
+    }
+
+    /// The sessions and sign-in links, by name. Expired ones are listed until the next one is created.
+    #[must_use]
+    pub fn sessions(&self) -> &[SessionInfo] {
+        &self.sessions
+    }
+
+    /// The session or sign-in link with this name, valid or not.
+    #[must_use]
+    pub fn session(&self, name: &str) -> Option<&SessionInfo> {
+        let found = self.sessions.binary_search_by(|session| (*session.name).cmp(name));
+        found.ok().map(|at| &self.sessions[at])
     }
 
     /// The quotas that apply to all routers.

@@ -38,6 +38,12 @@ pub const PLACED_REPLICAS: u32 = RULES_V2;
 /// catalogues of venues may contain bundles, and settings for orders.
 pub const ORDERS: u32 = 7;
 
+/// From this version on, the meta group stores sessions and sign-in links.
+pub const SESSIONS: u32 = ORDERS;
+
+/// From this version on, staff can admit a visitor outside the window of the ticket.
+pub const WAIVERS: u32 = ORDERS;
+
 /// Former name of [`INITIAL_VERSION`].
 #[deprecated(note = "renamed to `INITIAL_VERSION`")]
 pub const BEFORE: u32 = INITIAL_VERSION;

@@ -11,11 +11,12 @@ use rotunda_protocol::dial::Dial;
 use rotunda_protocol::limits::{ClusterLimit, MAX_LIMIT_TEXT, MAX_LIMITS};
 use rotunda_protocol::proto::admin::admin_server::Admin;
 use rotunda_protocol::proto::admin::{
-    AddNodeRequest, AssignVenuesReply, AssignVenuesRequest, Backup, ChangeReply, CreateTokenRequest, DrainReply,
-    DrainRequest, FillCalendarReply, FillCalendarRequest, ListRoutersReply, ListRoutersRequest, LogEntry, Node,
-    NodeStatus, RaiseVersionReply, RaiseVersionRequest, ReadLogRequest, ReadPointReply, ReadPointRequest,
-    ReadRowsRequest, RegisterNodeReply, RemoveNodeRequest, RevokeTokenRequest, RowsPart, SetLimitsReply,
-    SetLimitsRequest, ShardMap, StatusRequest, TokenReply, TransferLeaderReply, TransferLeaderRequest, WatchMapRequest,
+    AddNodeRequest, AssignVenuesReply, AssignVenuesRequest, Backup, ChangeReply, ChangeSessionRequest,
+    CreateTokenRequest, DrainReply, DrainRequest, FillCalendarReply, FillCalendarRequest, ListRoutersReply,
+    ListRoutersRequest, LogEntry, Node, NodeStatus, RaiseVersionReply, RaiseVersionRequest, ReadLogRequest,
+    ReadPointReply, ReadPointRequest, ReadRowsRequest, RegisterNodeReply, RemoveNodeRequest, RevokeTokenRequest,
+    RowsPart, SetLimitsReply, SetLimitsRequest, ShardMap, StatusRequest, TokenReply, TransferLeaderReply,
+    TransferLeaderRequest, WatchMapRequest,
 };
 use rotunda_protocol::rejection::{Rejection, RejectionKind};
 use rotunda_protocol::token::{MAX_TOKEN_VENUES, MAX_VENUES, NewToken};
@@ -99,7 +100,7 @@ impl AdminService {
         Ok(Response::new(reply))
     }
 
-    /// Proposes to issue or revoke a token. The state machine's reply is one byte, the outcome.
+    /// Proposes to change a token or a session. The state machine's reply is one byte, the outcome.
     async fn propose_token(&self, command: MetaCommand) -> Result<Response<TokenReply>, Status> {
         let reply = match self.meta.propose(&command).await {
             Ok(outcome) => TokenReply {
@@ -118,7 +119,7 @@ impl AdminService {
 }
 
 /// Shortens a caller's name for storage.
-fn truncate_name(by: String) -> String {
+pub(super) fn truncate_name(by: String) -> String {
     let end = (0..=MAX_ACTOR_BYTES.min(by.len()))
         .rev()
         .find(|end| by.is_char_boundary(*end));
@@ -286,6 +287,11 @@ impl Admin for AdminService {
         let RevokeTokenRequest { name, by } = request.into_inner();
         let (by, at) = (truncate_name(by), self.wall.now_ms());
         self.propose_token(MetaCommand::RevokeToken { name, by, at }).await
+    }
+
+    async fn change_session(&self, request: Request<ChangeSessionRequest>) -> Result<Response<TokenReply>, Status> {
+        let command = super::sessions::command(request.into_inner(), self.wall.now_ms())?;
+        self.propose_token(command).await
     }
 
     async fn set_limits(&self, request: Request<SetLimitsRequest>) -> Result<Response<SetLimitsReply>, Status> {

@@ -1,8 +1,10 @@
 //! Commands in the meta group's log, encoded with Postcard: new variants are added at the end, and existing ones never
 //! change.
 
-use rotunda_protocol::version::{CLUSTER_VERSION, INITIAL_VERSION, NETWORK_TOKENS, PLACED_REPLICAS};
+use rotunda_protocol::version::{CLUSTER_VERSION, INITIAL_VERSION, NETWORK_TOKENS, PLACED_REPLICAS, SESSIONS};
 use serde::{Deserialize, Serialize};
+
+use super::sessions::SessionRecord;
 
 /// A change of the shard map.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,6 +97,33 @@ pub enum MetaCommand {
     PlaceReplicas {
         /// Shard and node.
         places: Vec<(u64, u32)>,
+    },
+    /// Creates a session or a sign-in link, and removes those that have expired.
+    OpenSession {
+        /// Its name.
+        name: String,
+        /// The session or link.
+        session: SessionRecord,
+    },
+    /// Turns a sign-in link into a session, unless it was used, has expired or was revoked.
+    RedeemLink {
+        /// Name of the link.
+        name: String,
+        /// Digest of the cookie's secret.
+        cookie: [u8; 32],
+        /// The proposer's time of day, in milliseconds since 1970.
+        at: i64,
+        /// When the session expires, by the same clock.
+        expires_at: i64,
+    },
+    /// Ends a session or revokes a sign-in link.
+    EndSession {
+        /// Its name.
+        name: String,
+        /// Name of the token that authorized the request.
+        by: String,
+        /// The proposer's time of day, in milliseconds since 1970.
+        at: i64,
     },
 }
 
@@ -195,6 +224,7 @@ impl MetaCommand {
             Self::RecordBackup(_) | Self::RemoveNode { .. } | Self::AddNode { .. } => CLUSTER_VERSION,
             Self::IssueToken { .. } => NETWORK_TOKENS,
             Self::PlaceReplicas { .. } => PLACED_REPLICAS,
+            Self::OpenSession { .. } | Self::RedeemLink { .. } | Self::EndSession { .. } => SESSIONS,
             // The command that raises the version cannot wait for it. Its proposer has queried every node instead.
             Self::RaiseVersion { .. } => INITIAL_VERSION,
         }

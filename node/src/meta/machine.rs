@@ -36,6 +36,9 @@ const MEMBERS_ROW: &[u8] = &[7];
 /// Row with digests of the names of tokens that were revoked long ago; absent before there are any.
 const RETIRED_ROW: &[u8] = &[8];
 
+/// Row of the sessions and sign-in links; absent before the first is created.
+const SESSIONS_ROW: &[u8] = &[9];
+
 /// Key and value.
 pub type Row = (&'static [u8], Vec<u8>);
 
@@ -66,6 +69,9 @@ pub fn rows_of(state: &MetaState) -> Result<Vec<Row>, postcard::Error> {
     if !state.retired.is_empty() {
         rows.push((RETIRED_ROW, postcard::to_stdvec(&state.retired)?));
     }
+    if !state.sessions.is_empty() {
+        rows.push((SESSIONS_ROW, postcard::to_stdvec(&state.sessions)?));
+    }
     Ok(rows)
 }
 
@@ -89,6 +95,7 @@ pub fn state_of(
     state.backup = decode_row(read(BACKUP_ROW)?, "the last backup")?.unwrap_or_default();
     state.members = decode_row(read(MEMBERS_ROW)?, "the members")?.unwrap_or_default();
     state.retired = decode_row(read(RETIRED_ROW)?, "the names of old tokens")?.unwrap_or_default();
+    state.sessions = decode_row(read(SESSIONS_ROW)?, "the sessions")?.unwrap_or_default();
     Ok(Some(state))
 }
 
@@ -282,7 +289,7 @@ mod tests {
         state
     }
 
-    /// Rows 1 to 4 are in the format of cluster version 3, row 5 in that of version 4. (Rows 6 to 8 appear only with
+    /// Rows 1 to 4 are in the format of cluster version 3, row 5 in that of version 4. (Rows 6 to 9 appear only with
     /// their first data.) A different format needs a new version, and is written only from that version on.
     #[test]
     fn the_encoding_of_rows_is_fixed() {
@@ -329,7 +336,7 @@ mod tests {
 
     #[test]
     fn a_command_of_a_newer_version_is_refused_with_a_hint_to_upgrade() {
-        let newer = [1, 14, 0];
+        let newer = [1, 17, 0];
         let error = MetaCommand::decode(&newer).unwrap_err().to_string();
         assert!(error.contains("newer"), "{error}");
         let layout = MetaCommand::decode(&[2, 1]).unwrap_err().to_string();

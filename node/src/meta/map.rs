@@ -11,6 +11,7 @@ use super::command::{BackupRecord, MetaCommand, NodeRecord, TokenGrant};
 use super::limits::Limits;
 use super::members::Members;
 use super::networks::Networks;
+use super::sessions::Sessions;
 use super::token_names::RetiredNames;
 use super::tokens::Tokens;
 use super::version::{ClusterVersion, newest_for_all};
@@ -56,6 +57,9 @@ pub struct MetaState {
     /// Names of old tokens that are no longer listed. Stored in a separate row, too.
     #[serde(skip)]
     pub retired: RetiredNames,
+    /// The sessions and sign-in links of staff. Stored in a separate row, too.
+    #[serde(skip)]
+    pub sessions: Sessions,
 }
 
 /// Result of applying a command.
@@ -63,7 +67,7 @@ pub struct MetaState {
 pub struct ApplyResult {
     /// Something changed.
     pub changed: bool,
-    /// Outcome of a command about a token.
+    /// Outcome of a command about a token or a session.
     pub token: Option<TokenOutcome>,
 }
 
@@ -131,6 +135,14 @@ impl MetaState {
             MetaCommand::RemoveNode { node } => self.remove_node(node),
             MetaCommand::AddNode { node, grpc } => self.add_node(node, grpc),
             MetaCommand::PlaceReplicas { places } => self.place_replicas(&places),
+            MetaCommand::OpenSession { name, session } => record_outcome(self.sessions.open(name, session)),
+            MetaCommand::RedeemLink {
+                name,
+                cookie,
+                at,
+                expires_at,
+            } => record_outcome(self.sessions.redeem(&name, cookie, at, expires_at)),
+            MetaCommand::EndSession { name, by, at } => record_outcome(self.sessions.end(&name, by, at)),
         };
         if changed {
             self.version = index;
@@ -234,17 +246,21 @@ impl MetaState {
         (is_new && !self.shards.is_empty() && newest > self.cluster_version.number()).then_some(newest)
     }
 
-    /// Converts the map for a router that already has the tokens of `before`. The result contains only the tokens that
-    /// have changed since.
+    /// Converts the map for a router that already has the tokens and sessions of `before`. The result contains only
+    /// those that have changed since.
     #[must_use]
     pub fn to_proto_after(&self, before: &Self, cluster: &str) -> proto::ShardMap {
         let without = Self {
             tokens: Tokens::default(),
+            sessions: Sessions::default(),
             ..self.clone()
         };
-        let (tokens, gone) = self.tokens.changes_since(&before.tokens, &self.networks);
+        let (tokens, mut gone) = self.tokens.changes_since(&before.tokens, &self.networks);
+        let (sessions, gone_sessions) = self.sessions.changes_since(&before.sessions);
+        gone.extend(gone_sessions);
         proto::ShardMap {
             tokens,
+            sessions,
             token_changes: Some(proto::TokenChanges { gone }),
             ..without.to_proto(cluster)
         }
@@ -295,6 +311,7 @@ impl MetaState {
             cluster_version: self.cluster_version.to_proto(),
             token_changes: None,
             meta_wanted: to_u32(self.wanted_meta_replicas()),
+            sessions: self.sessions.to_proto(),
         }
     }
 }

@@ -22,6 +22,7 @@ use crate::error::ClientError;
 use crate::limits::ClusterLimit;
 use crate::proto::admin;
 use crate::rejection::Rejection;
+use crate::session::SessionChange;
 use crate::shard_map::{NodeInfo, ShardMap};
 use crate::token::{NewToken, TokenOutcome};
 use crate::version::{Formats, OutdatedNode, release};
@@ -156,6 +157,26 @@ impl ClusterClient {
         let result = call.await?;
         let is_revoked = |map: &ShardMap| map.token(name).is_some_and(|token| token.revoked.is_some());
         self.wait_until_shown(result, is_revoked, deadline).await
+    }
+
+    /// Opens or ends a session, or uses a sign-in link. Returns once the map of this client shows it.
+    ///
+    /// # Errors
+    /// `Unavailable` at the deadline (the change may have been made; call again), `NotYet` below cluster version
+    /// [`crate::version::SESSIONS`], `Rejected` for an invalid session.
+    pub async fn change_session(&self, change: SessionChange, deadline: Instant) -> Result<TokenOutcome, ClientError> {
+        let request = admin::ChangeSessionRequest::from(&change);
+        let call = self.call_leader(META_GROUP, deadline, |mut node| {
+            let request = request.clone();
+            async move { Ok(token_result(node.change_session(request).await?.into_inner())) }
+        });
+        let result = call.await?;
+        let shows = |map: &ShardMap| match &change {
+            SessionChange::Open(new) => map.session(&new.name).is_some(),
+            SessionChange::Redeem { name, .. } => map.session(name).is_some_and(|session| session.cookie.is_some()),
+            SessionChange::End { name, .. } => map.session(name).is_none_or(|session| session.ended.is_some()),
+        };
+        self.wait_until_shown(result, shows, deadline).await
     }
 
     /// Returns the outcome once this client's map has the given version and, if the call succeeded, `shows` the change.

@@ -239,12 +239,14 @@ async fn follow_one(watch: &MapWatch, dial: &dyn Dial, callee: Callee<'_>) -> Re
     }
 }
 
-/// Decodes a map. The message may contain only the tokens that changed since the previous map.
+/// Decodes a map. The message may contain only the tokens and sessions that changed since the previous map.
 fn decode_map(mut map: ShardMapMessage, before: &ShardMap) -> Result<ShardMap, WireError> {
     let changes = map.token_changes.take();
     let map = ShardMap::try_from(map)?;
     Ok(match changes {
-        Some(TokenChanges { gone }) => map.with_token_changes(before, &gone),
+        Some(TokenChanges { gone }) => map
+            .with_token_changes(before, &gone)
+            .with_session_changes(before, &gone),
         None => map,
     })
 }

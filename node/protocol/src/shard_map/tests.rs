@@ -240,6 +240,7 @@ proptest! {
             cluster_version: 0,
             token_changes: None,
             meta_wanted: 0,
+            sessions: Vec::new(),
         };
         // Users of a map rely on these properties.
         if let Ok(map) = ShardMap::try_from(wire) {

@@ -287,6 +287,13 @@ impl Admin for FakeServices {
         Ok(Response::new(reply))
     }
 
+    async fn change_session(
+        &self,
+        _: Request<admin::ChangeSessionRequest>,
+    ) -> Result<Response<admin::TokenReply>, Status> {
+        Err(Status::unimplemented("as in the first release"))
+    }
+
     async fn transfer_leader(
         &self,
         request: Request<admin::TransferLeaderRequest>,

@@ -1,0 +1,144 @@
+//! Tests of the rules for sessions and sign-in links.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+use rotunda_protocol::token::TokenOutcome::{Done, NameTaken, TooMany, Unknown};
+use rotunda_protocol::version::SESSIONS;
+
+use super::*;
+use crate::meta::command::MetaCommand;
+use crate::meta::machine::{rows_of, state_of};
+use crate::meta::map::MetaState;
+
+/// How long the links and sessions of these tests last at first.
+const LIFETIME: i64 = 100_000;
+
+fn link(venue: &str, at: i64) -> SessionRecord {
+    SessionRecord {
+        network: Some("north".to_owned()),
+        basis: BasisRecord::Link {
+            role: 3,
+            venue: venue.to_owned(),
+            label: "Door".to_owned(),
+            code: [1; 32],
+        },
+        cookie: None,
+        expires_at: at + LIFETIME,
+        created: ("anna".to_owned(), at),
+        ended: None,
+    }
+}
+
+fn session(token: &str, at: i64) -> SessionRecord {
+    SessionRecord {
+        basis: BasisRecord::Token(token.to_owned()),
+        cookie: Some([2; 32]),
+        ..link("", at)
+    }
+}
+
+#[test]
+fn a_link_is_used_once_and_retries_change_nothing() {
+    let mut sessions = Sessions::default();
+    assert_eq!(sessions.open("a.1".into(), link("v", 0)), (Done, true));
+    assert_eq!(sessions.redeem("a.1", [7; 32], 10, 9 * LIFETIME), (Done, true));
+    let used = sessions.clone();
+    assert_eq!(sessions.redeem("a.1", [7; 32], 20, 10 * LIFETIME), (Done, false));
+    assert_eq!(sessions.redeem("a.1", [8; 32], 20, 10 * LIFETIME), (Unknown, false));
+    assert_eq!(sessions.open("a.1".into(), link("v", 30)), (Done, false));
+    assert_eq!(sessions.open("a.1".into(), link("w", 30)), (NameTaken, false));
+    assert_eq!(sessions, used);
+    assert_eq!(sessions.to_proto()[0].expires_at, 9 * LIFETIME);
+}
+
+#[test]
+fn an_expired_or_revoked_link_cannot_be_used() {
+    let mut sessions = Sessions::default();
+    sessions.open("a.1".into(), link("v", 0));
+    assert_eq!(sessions.redeem("a.1", [7; 32], LIFETIME, i64::MAX), (Unknown, false));
+    assert_eq!(sessions.end("a.1", "bert".into(), 5), (Done, true));
+    assert_eq!(sessions.end("a.1", "carl".into(), 6), (Done, false));
+    assert_eq!(sessions.end("a.2", "carl".into(), 6), (Unknown, false));
+    // A late retry does not revive the link.
+    assert_eq!(sessions.open("a.1".into(), link("v", 7)), (Done, false));
+    assert_eq!(sessions.redeem("a.1", [7; 32], 8, i64::MAX), (Unknown, false));
+    assert_eq!(sessions.to_proto()[0].ended_by, "bert");
+}
+
+#[test]
+fn expired_records_are_removed_and_routers_receive_only_the_changes() {
+    let mut sessions = Sessions::default();
+    sessions.open("a.1".into(), link("v", 0));
+    sessions.open("a.2".into(), session("anna", 1));
+    let before = sessions.clone();
+    sessions.open("a.3".into(), link("w", LIFETIME));
+    let (changed, gone) = sessions.changes_since(&before);
+    assert_eq!((changed.len(), changed[0].name.as_str()), (1, "a.3"));
+    assert_eq!(gone, ["a.1"]);
+}
+
+#[test]
+fn a_token_at_its_limit_displaces_its_own_oldest_session() {
+    let mut sessions = Sessions::default();
+    sessions.open("bert.0".into(), session("bert", 0));
+    for at in (1..).take(MAX_TOKEN_SESSIONS + 1) {
+        assert_eq!(sessions.open(format!("anna.{at}"), session("anna", at)).0, Done);
+    }
+    let has = |name| sessions.0.contains_key(name);
+    assert_eq!((has("bert.0"), has("anna.1"), has("anna.2")), (true, false, true));
+}
+
+#[test]
+fn a_venue_at_its_limit_displaces_unused_and_ended_links_but_no_gate() {
+    let mut sessions = Sessions::default();
+    for at in (0..).take(MAX_VENUE_LINKS - 1) {
+        let name = format!("gate.{at}");
+        sessions.open(name.clone(), link("v", at));
+        sessions.redeem(&name, [7; 32], at, LIFETIME);
+    }
+    assert_eq!(sessions.open("unused.1".into(), link("v", 900)).0, Done);
+    assert_eq!(sessions.open("unused.2".into(), link("v", 901)).0, Done);
+    assert_eq!(sessions.redeem("unused.1", [7; 32], 902, LIFETIME).0, Unknown);
+    assert_eq!(sessions.redeem("unused.2", [7; 32], 902, LIFETIME).0, Done);
+    assert_eq!(sessions.open("more.1".into(), link("v", 903)), (TooMany, false));
+    assert_eq!(sessions.open("other.1".into(), link("w", 903)).0, Done);
+    sessions.end("gate.5", "anna".into(), 904);
+    assert_eq!(sessions.open("more.1".into(), link("v", 905)).0, Done);
+}
+
+#[test]
+fn networks_and_the_cluster_have_limits() {
+    let of = |network: &str, number: usize| SessionRecord {
+        network: Some(network.to_owned()),
+        ..session(&format!("{network}-{number}"), 0)
+    };
+    // Inserted directly, since opening a session checks all others, which would be slow.
+    let fill = |sessions: &mut Sessions, network: &str, count: usize| {
+        let records = (0..count).map(|number| (format!("{network}.{number}"), of(network, number)));
+        sessions.0.make_mut().extend(records);
+    };
+    let mut sessions = Sessions::default();
+    fill(&mut sessions, "north", MAX_NETWORK_SESSIONS);
+    assert_eq!(sessions.open("a.1".into(), of("north", usize::MAX)).0, TooMany);
+    assert_eq!(sessions.open("a.2".into(), of("south", usize::MAX)).0, Done);
+    fill(&mut sessions, "south", MAX_CLUSTER_SESSIONS - MAX_NETWORK_SESSIONS - 1);
+    assert_eq!(sessions.open("a.3".into(), of("west", 0)).0, TooMany);
+}
+
+#[test]
+fn sessions_need_their_cluster_version_and_survive_a_restart() {
+    let command = MetaCommand::OpenSession {
+        name: "a.1".to_owned(),
+        session: link("v", 0),
+    };
+    assert_eq!(command.needs(), SESSIONS);
+    let mut state = MetaState::default();
+    let command = MetaCommand::decode(&command.encode().unwrap()).unwrap();
+    assert_eq!(state.apply(1, command).token, Some(Done));
+    let rows = rows_of(&state).unwrap();
+    let get = |key: &[u8]| {
+        let found = rows.iter().find(|(at, _)| *at == key);
+        Ok(found.map(|(_, row)| Bytes::from(row.clone())))
+    };
+    assert_eq!(state_of(get).unwrap(), Some(state));
+}
