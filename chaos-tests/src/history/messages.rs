@@ -143,7 +143,7 @@ impl From<Verdict> for AdmissionResult {
     fn from(verdict: Verdict) -> Self {
         match verdict {
             // `LetIn`: staff admitted the visitor although the building was full.
-            Verdict::Accepted | Verdict::LetIn => AdmissionResult::Accepted,
+            Verdict::Accepted | Verdict::LetIn | Verdict::Waived => AdmissionResult::Accepted,
             Verdict::Duplicate => AdmissionResult::Duplicate,
             Verdict::Annulled => AdmissionResult::Annulled,
             Verdict::WrongVenue
@@ -242,7 +242,9 @@ impl OpRequest {
                 _ => Vec::new(),
             },
             scan: match operation {
-                Operation::Admit(admit) | Operation::LetIn(admit) => Some(Box::new(admit.into())),
+                Operation::Admit(admit) | Operation::LetIn(admit) | Operation::Waive { admit, .. } => {
+                    Some(Box::new(admit.into()))
+                }
                 _ => None,
             },
             scans: match operation {

@@ -26,7 +26,7 @@ impl OpKind {
             Operation::ImportVenue(_) => OpKind::Import,
             Operation::ChangeSlot { .. } => OpKind::ChangeSlot,
             Operation::Rebook { .. } => OpKind::Rebook,
-            Operation::Admit(_) | Operation::LetIn(_) => OpKind::Admit,
+            Operation::Admit(_) | Operation::LetIn(_) | Operation::Waive { .. } => OpKind::Admit,
             Operation::MergeScans { .. } => OpKind::Merge,
             Operation::Annul { .. }
             | Operation::SetSlots(_)

@@ -90,7 +90,7 @@ fn describe_step(shard: u64, step: &Step) -> String {
         Operation::Expire { .. } => "expire",
         Operation::Rebook { .. } => "rebook",
         Operation::Admit(_) => "admit",
-        Operation::LetIn(_) => "admit by staff",
+        Operation::LetIn(_) | Operation::Waive { .. } => "admit by staff",
         Operation::MergeScans { .. } => "upload scans",
         Operation::Annul { .. } => "annul",
         Operation::AddTicketKey { .. } | Operation::RetireTicketKey { .. } => "change ticket keys",

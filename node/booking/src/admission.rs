@@ -80,6 +80,8 @@ pub enum Verdict {
     BuildingFull = 9,
     /// Admitted by staff although the building was full.
     LetIn = 10,
+    /// Admitted by staff although the ticket is for another time or day.
+    Waived = 11,
 }
 
 impl Verdict {
@@ -96,6 +98,7 @@ impl Verdict {
         Self::NotInside,
         Self::BuildingFull,
         Self::LetIn,
+        Self::Waived,
     ];
 
     /// The verdict's name in JSON responses, such as `accepted`.
@@ -113,13 +116,14 @@ impl Verdict {
             Self::NotInside => "not_inside",
             Self::BuildingFull => "building_full",
             Self::LetIn => "let_in",
+            Self::Waived => "waived",
         }
     }
 
     /// Whether the visitor may pass.
     #[must_use]
     pub const fn is_accepted(self) -> bool {
-        matches!(self, Self::Accepted | Self::LetIn)
+        matches!(self, Self::Accepted | Self::LetIn | Self::Waived)
     }
 }
 
@@ -241,6 +245,9 @@ pub(crate) enum Occupancy {
     Full = 1,
     /// It was full, and staff let the visitor in anyway.
     Overruled = 2,
+    /// Staff let the visitor in outside the ticket's window, whether or not the building was full. From the third
+    /// version of the rules on.
+    Waived = 3,
 }
 
 /// The terms of a ticket: the conditions under which it admits its holder.
@@ -292,15 +299,14 @@ impl Judgement {
 /// Judges all scans of a ticket. The verdicts do not depend on the order of `scans`.
 pub(crate) fn judge(terms: TicketTerms, scans: &[RecordedScan]) -> Judgement {
     let mut order: Vec<usize> = (0..scans.len()).collect();
-    order.sort_by(|one, other| {
-        let (one, other) = (&scans[*one], &scans[*other]);
+    // After a waiver there are passages outside the window, and their order matters.
+    let is_waived = scans.iter().any(|scan| scan.occupancy == Occupancy::Waived);
+    order.sort_by_key(|position| {
+        let scan = &scans[*position];
         // If a device's clock is far off, its scans are sorted as if made between the start of the ticket's window and
         // [`SAME_DAY`] after its end, so that they do not all come first or last.
-        (clamped(terms, one.at), &one.device, one.device_seq).cmp(&(
-            clamped(terms, other.at),
-            &other.device,
-            other.device_seq,
-        ))
+        let at = if is_waived { scan.at } else { clamped(terms, scan.at) };
+        (at, &scan.device, scan.device_seq)
     });
     let mut judgement = Judgement::default();
     let mut entered_by = None;
@@ -316,6 +322,11 @@ pub(crate) fn judge(terms: TicketTerms, scans: &[RecordedScan]) -> Judgement {
             Direction::Exit => (Verdict::NotInside, None),
             Direction::Entry if judgement.inside && !terms.exits_unscanned => (Verdict::Duplicate, entered_by),
             Direction::Entry if judgement.admitted && !terms.re_entry => (Verdict::Duplicate, entered_by),
+            Direction::Entry if scan.occupancy == Occupancy::Waived => {
+                (judgement.inside, judgement.admitted) = (true, true);
+                entered_by = Some(position);
+                (Verdict::Waived, None)
+            }
             Direction::Entry => match in_time(terms, scan.at, judgement.admitted) {
                 Verdict::Accepted if scan.occupancy == Occupancy::Full => (Verdict::BuildingFull, None),
                 Verdict::Accepted => {
@@ -337,7 +348,7 @@ pub(crate) fn judge(terms: TicketTerms, scans: &[RecordedScan]) -> Judgement {
 }
 
 /// Whether an entry at this time is within the ticket's window. Returning visitors may be later, by up to [`SAME_DAY`].
-fn in_time(terms: TicketTerms, at: Timestamp, comes_back: bool) -> Verdict {
+pub(crate) fn in_time(terms: TicketTerms, at: Timestamp, comes_back: bool) -> Verdict {
     let TicketTerms { from, until, .. } = terms;
     if at.0 < from.0.saturating_sub(SAME_DAY) || at.0 > until.0.saturating_add(SAME_DAY) {
         Verdict::WrongDay

@@ -162,7 +162,9 @@ fn about(slug: &str, operation: &Operation, outcome: &Outcome) -> String {
             (_, Outcome::Order(view)) => view.reference.clone(),
             (_, Outcome::Booking(view)) => view.reference.clone(),
             (OrderCommand::Leg { booking: id, .. } | OrderCommand::SellOnAccount { booking: id, .. }, _) => booking(id),
-            (OrderCommand::Report { order, .. }, _) => reference(slug, order.seq),
+            (OrderCommand::Report { order, .. } | OrderCommand::SetContact { order, .. }, _) => {
+                reference(slug, order.seq)
+            }
             (
                 OrderCommand::Wake { order, .. }
                 | OrderCommand::SettleRefund { order, .. }
@@ -171,7 +173,7 @@ fn about(slug: &str, operation: &Operation, outcome: &Outcome) -> String {
             ) => reference(slug, *order),
             _ => String::new(),
         },
-        Operation::Admit(admit) | Operation::LetIn(admit) => ticket(&admit.ticket),
+        Operation::Admit(admit) | Operation::LetIn(admit) | Operation::Waive { admit, .. } => ticket(&admit.ticket),
         Operation::MergeScans { scans } => format!("{} scans", scans.len()),
         Operation::Annul { device, device_seq } => format!("{device}/{device_seq}"),
         Operation::AddTicketKey { .. } => match outcome {

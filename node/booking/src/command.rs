@@ -276,6 +276,13 @@ pub enum Operation {
     Probe(Probe),
     /// Create or change an order or one of its legs, or sell a booking on account.
     Order(Box<OrderCommand>),
+    /// Like [`Operation::LetIn`], and also if the ticket is for another time or day.
+    Waive {
+        /// The scan.
+        admit: Admit,
+        /// Time of the scan by the device's clock, if the gate was offline.
+        scanned_at: Option<Timestamp>,
+    },
 }
 
 /// See [`Operation::Probe`]. The command's venue is [`VenueNo::RESERVE`]. It has no key, because it is idempotent by
@@ -316,7 +323,7 @@ impl Operation {
             Self::Expire { .. } => "expire",
             Self::Rebook { .. } => "rebook",
             Self::Admit(_) => "admit",
-            Self::LetIn(_) => "let_in",
+            Self::LetIn(_) | Self::Waive { .. } => "let_in",
             Self::MergeScans { .. } => "merge_scans",
             Self::Annul { .. } => "annul",
             Self::AddTicketKey { .. } => "add_ticket_key",

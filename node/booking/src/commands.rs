@@ -151,6 +151,7 @@ fn dispatch(transaction: &mut Transaction<'_>, command: &Command) -> Result<Deci
         } => rebook::rebook(transaction, command, *booking, *nonce, lines, payment.as_ref()),
         Operation::Admit(admit) => admit::admit(transaction, venue, admit, Occupancy::Full),
         Operation::LetIn(admit) => admit::admit(transaction, venue, admit, Occupancy::Overruled),
+        Operation::Waive { admit, scanned_at } => admit::waive(transaction, venue, admit, *scanned_at),
         Operation::MergeScans { scans } => admit::merge(transaction, venue, scans),
         Operation::Annul { device, device_seq } => admit::annul(transaction, venue, device, *device_seq),
         Operation::AddTicketKey { seed, first_only } => ticket_keys::add(transaction, venue, seed, *first_only),

@@ -6,14 +6,20 @@
 //! admission window in minutes since 1970 (4 bytes each), serial (6 bytes), and signature (64 bytes); all big-endian.
 //! The signature covers [`CONTEXT`] and all preceding bytes.
 //!
+//! If the highest bit of the serial's bytes is set, the first two of them are a [`unit_tag`], and the other four the
+//! lowest bits of the serial. Verifiers of the first release accept such a code, because they require exactly this
+//! length, and none of their checks depends on the serial.
+//!
 //! An offline gate checks signature, venue and window with the public keys of its gate bundle. The bundle is a text,
 //! signed as a whole with the newest key. Its lines are: `rotunda-gate-bundle 1`, `venue <id> <number>`, `as-of
 //! <time>`, `days <first> <last>`, `key <number> <public key in hexadecimal>` for each active key, and `void <sequence
 //! number> <ticket number>...` for each booking with void tickets on those days.
 
 use ed25519_dalek::{Signature, Signer, SigningKey, Verifier, VerifyingKey};
+use sha2::{Digest, Sha256};
 
 use crate::ids::{TicketId, big_endian, crockford};
+use crate::outcome::TicketView;
 use crate::time::{MINUTE, Timestamp};
 
 /// Maximum number of keys of a venue, including retired ones: enough for monthly rotation over twenty years.
@@ -30,6 +36,9 @@ const BUNDLE_CONTEXT: &[u8] = b"rotunda gate bundle 1\0";
 
 /// Length of the signed part of a payload in bytes.
 const SIGNED: usize = 2 + TicketId::BYTES + 4 + 4 + 6;
+
+/// The bit that is set in every [`unit_tag`], and in the first two bytes of no serial.
+const TAG_BIT: u16 = 0x8000;
 
 /// Length of a payload in bytes.
 pub const PAYLOAD: usize = SIGNED + Signature::BYTE_SIZE;
@@ -61,7 +70,9 @@ pub struct Claims {
     pub from: Timestamp,
     /// End of the admission window, in whole minutes.
     pub until: Timestamp,
-    /// Serial within the venue; below 2^48.
+    /// The [`unit_tag`] of the ticket's product and unit; `None` in a code of the first release.
+    pub unit_tag: Option<u16>,
+    /// Serial within the venue; below 2^47. A code with a unit tag has only its lowest 32 bits.
     pub serial: u64,
 }
 
@@ -86,6 +97,9 @@ impl Claims {
         bytes[22..26].copy_from_slice(&minutes(self.from));
         bytes[26..30].copy_from_slice(&minutes(self.until));
         bytes[30..].copy_from_slice(&self.serial.to_be_bytes()[2..]);
+        if let Some(tag) = self.unit_tag {
+            bytes[30..32].copy_from_slice(&tag.to_be_bytes());
+        }
         bytes
     }
 
@@ -105,14 +119,33 @@ impl Claims {
         let payload: &[u8; PAYLOAD] = payload.try_into().map_err(|_| PayloadError::Shape)?;
         let mut ticket = [0; TicketId::BYTES];
         ticket.copy_from_slice(&payload[2..22]);
+        let unit_tag = Some(big_endian(&payload[30..32]) as u16).filter(|tag| tag & TAG_BIT != 0);
+        let serial_from = if unit_tag.is_some() { 32 } else { 30 };
         Ok(Self {
             key: big_endian(&payload[0..2]) as u16,
             ticket: TicketId::from_bytes(ticket),
             from: Timestamp(big_endian(&payload[22..26]) as i64 * MINUTE),
             until: Timestamp(big_endian(&payload[26..30]) as i64 * MINUTE),
-            serial: big_endian(&payload[30..36]),
+            unit_tag,
+            serial: big_endian(&payload[serial_from..36]),
         })
     }
+}
+
+/// The number by which a code names its product and unit, so that an offline gate can tell a child's ticket from an
+/// adult's, even one that was sold after the gate's last bundle. It is the first two bytes of the SHA-256 of
+/// `product/unit` with the highest bit set, and so does not change with the catalogue. Two units may have the same tag;
+/// a gate bundle then lists neither.
+#[must_use]
+pub fn unit_tag(product: &str, unit: &str) -> u16 {
+    let digest = Sha256::new().chain_update(product).chain_update("/").chain_update(unit);
+    big_endian(&digest.finalize()[..2]) as u16 | TAG_BIT
+}
+
+/// The tag for a ticket's code. Tickets that were issued under the first release's rules get none, so that their codes
+/// stay the same. Only their serials fit into 32 bits, because later serials follow the clock.
+pub(crate) fn unit_tag_of(ticket: &TicketView) -> Option<u16> {
+    (ticket.serial > u64::from(u32::MAX)).then(|| unit_tag(&ticket.slot.product, &ticket.unit))
 }
 
 /// The public key for a private key.
@@ -173,7 +206,8 @@ pub fn verify_bundle(text: &str, signature: &[u8; 64], public: &[u8; 32]) -> boo
 mod tests {
     #![allow(clippy::unwrap_used, reason = "tests may panic")]
     use super::*;
-    use crate::ids::VenueNo;
+    use crate::ids::{SlotRef, VenueNo};
+    use crate::outcome::TicketStatus;
 
     const SEED: [u8; 32] = [7; 32];
 
@@ -188,6 +222,7 @@ mod tests {
             },
             from: Timestamp(29_000_000 * MINUTE),
             until: Timestamp(29_000_015 * MINUTE),
+            unit_tag: Some(0xabcd),
             serial: 77,
         }
     }
@@ -201,6 +236,40 @@ mod tests {
         assert!(text.bytes().all(alphanumeric), "{text}");
         let payload = from_text(&text.to_lowercase()).unwrap();
         assert_eq!(verify(&payload, &public_key(&SEED)), Ok(claims()));
+    }
+
+    #[test]
+    fn codes_with_six_bytes_of_serial_are_valid_and_have_no_unit_tag() {
+        let serial: u64 = (1 << 40) + 77;
+        let mut signed = claims().signed();
+        signed[30..].copy_from_slice(&serial.to_be_bytes()[2..]);
+        let signature = SigningKey::from_bytes(&SEED).sign(&[CONTEXT, &signed].concat());
+        let payload = [&signed[..], &signature.to_bytes()].concat();
+        let read = verify(&payload, &public_key(&SEED)).unwrap();
+        assert_eq!((read.unit_tag, read.serial), (None, serial));
+    }
+
+    #[test]
+    fn tickets_of_the_first_release_get_no_unit_tag() {
+        let ticket = |serial| TicketView {
+            id: claims().ticket,
+            serial,
+            unit: "adult".to_owned(),
+            slot: SlotRef {
+                product: "general".to_owned(),
+                start: claims().from,
+                offset_minutes: 0,
+            },
+            status: TicketStatus::Valid,
+        };
+        assert_eq!(unit_tag_of(&ticket(77)), None);
+        assert_eq!(unit_tag_of(&ticket(1 << 34)), Some(unit_tag("general", "adult")));
+    }
+
+    /// Printed tickets contain the tag. Computed with `printf general/adult | sha256sum`.
+    #[test]
+    fn the_unit_tag_is_fixed() {
+        assert_eq!(unit_tag("general", "adult"), 0x8cce);
     }
 
     #[test]

@@ -39,7 +39,8 @@ wire_tag!(Verdict {
     Annulled,
     NotInside,
     BuildingFull,
-    LetIn
+    LetIn,
+    Waived
 });
 wire_struct!(AdmissionView {
     ticket,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::occupancy;
 use crate::admission::{
     AdmissionView, Admit, Admits, Direction, JudgedScan, Judgement, MAX_GATE, MAX_MERGED, MAX_SCANS, Occupancy,
-    RecordedScan, Scan, TicketTerms, Verdict,
+    RecordedScan, Scan, TicketTerms, Verdict, in_time,
 };
 use crate::command::Rules;
 use crate::ids::{TicketId, VenueNo};
@@ -30,6 +30,29 @@ pub(super) fn admit(
     venue: VenueNo,
     admit: &Admit,
     if_full: Occupancy,
+) -> Result<Outcome, CommandError> {
+    check(transaction, venue, admit, if_full, None)
+}
+
+/// A scan whose visitor staff let in, even if the building is full or the ticket is for another time. `scanned_at` is
+/// the device's time if the gate was offline.
+pub(super) fn waive(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    admit: &Admit,
+    scanned_at: Option<Timestamp>,
+) -> Result<Outcome, CommandError> {
+    check(transaction, venue, admit, Occupancy::Waived, scanned_at)
+}
+
+/// Stores and judges one scan. `overrule` says which obstacles staff overrule: none (`Full`), a full building
+/// (`Overruled`), or the ticket's window too (`Waived`).
+fn check(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    admit: &Admit,
+    overrule: Occupancy,
+    scanned_at: Option<Timestamp>,
 ) -> Result<Outcome, CommandError> {
     let catalogue = transaction.known_catalogue(venue)?;
     check_names(admit)?;
@@ -63,10 +86,19 @@ pub(super) fn admit(
         let detail = format!("the ticket was scanned {MAX_SCANS} times; look at it by hand");
         return Err(Refusal::new(RefusalCode::TooManyScans, detail).into());
     }
-    let at = admission_time(transaction, ticket.as_ref())?;
+    let at = match scanned_at {
+        Some(at) => at,
+        None => admission_time(transaction, ticket.as_ref())?,
+    };
     let occupancy = match &ticket {
         Some(ticket) if transaction.rules >= Rules::V2 && admit.direction == Direction::Entry => {
-            ticket.occupancy(transaction, &catalogue, if_full)?
+            match overrule {
+                Occupancy::Waived if ticket.is_outside_window(transaction, at)? => Occupancy::Waived,
+                // The offline gate has already decided, so the building's capacity no longer matters.
+                _ if scanned_at.is_some() => Occupancy::Free,
+                Occupancy::Waived => ticket.occupancy(transaction, &catalogue, Occupancy::Overruled)?,
+                if_full => ticket.occupancy(transaction, &catalogue, if_full)?,
+            }
         }
         _ => Occupancy::Free,
     };
@@ -432,6 +464,16 @@ impl Ticket {
             passages.push(passage);
         }
         passages
+    }
+
+    /// Whether an entry at this time would be refused as too early or too late.
+    fn is_outside_window(&self, transaction: &mut Transaction<'_>, at: Timestamp) -> Result<bool, RowsError> {
+        let history = transaction.row::<ScanHistory>(self.no)?;
+        let terms = history.map_or(self.terms, |history| history.terms(self.terms.void));
+        // Scans arrive in any order, so only an earlier entry makes this one a return.
+        let (judgement, scans) = self.judge(transaction)?;
+        let comes_back = judgement.accepted().any(|judged| scans[judged.position].at < at);
+        Ok(in_time(terms, at, comes_back) != Verdict::Accepted)
     }
 
     /// Whether the building has room for the ticket's visitor; returns `if_full` if it has none.

@@ -9,7 +9,7 @@ use crate::rows::{ReadRows, RowsError};
 use crate::state::{
     Record, RecordId, ScanHistory, Slot, TicketKeys, TicketNo, read_catalogue, read_row, slot_of, ticket_terms,
 };
-use crate::ticket_key::{Claims, unit_tag};
+use crate::ticket_key::{Claims, unit_tag_of};
 use crate::views;
 
 /// A wrong secret counts as an unknown booking.
@@ -45,7 +45,7 @@ pub(super) fn signed_booking(rows: &impl ReadRows, booking: BookingId) -> Result
             ticket: ticket.id,
             from: terms.from,
             until: terms.until,
-            unit_tag: unit_tag(&ticket.slot.product, &ticket.unit),
+            unit_tag: unit_tag_of(ticket),
             serial: ticket.serial,
         };
         payloads.push(Some(claims.sign(&key.seed)));

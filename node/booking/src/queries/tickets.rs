@@ -16,7 +16,7 @@ use crate::state::{
     Booking, Catalogue, Record, RecordId, ScanHistory, Slot, TicketKeys, TicketNo, VenueRow, VoidTickets,
     read_catalogue, read_clock, read_row, slot_of, ticket_terms,
 };
-use crate::ticket_key::{Claims, sign_bundle};
+use crate::ticket_key::{Claims, sign_bundle, unit_tag_of};
 use crate::time::{ServiceDay, Timestamp};
 use crate::{admission, views};
 
@@ -50,6 +50,7 @@ pub(super) fn ticket(rows: &impl ReadRows, id: TicketId) -> Result<Option<Answer
             ticket: id,
             from: terms.from,
             until: terms.until,
+            unit_tag: unit_tag_of(&view),
             serial: view.serial,
         };
         claims.sign(&key.seed)

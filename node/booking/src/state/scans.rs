@@ -108,7 +108,12 @@ impl Wire for RecordedScan {
     }
 }
 
-wire_tag!(Occupancy { Free, Full, Overruled });
+wire_tag!(Occupancy {
+    Free,
+    Full,
+    Overruled,
+    Waived
+});
 
 impl ScanHistory {
     /// An empty history with the ticket's current terms.

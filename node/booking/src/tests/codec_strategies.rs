@@ -76,6 +76,7 @@ pub(super) fn operation() -> impl Strategy<Value = Operation> {
             }),
         admit().prop_map(Operation::Admit),
         admit().prop_map(Operation::LetIn),
+        (admit(), prop::option::of(time())).prop_map(|(admit, scanned_at)| Operation::Waive { admit, scanned_at }),
         few(scan).prop_map(|scans| Operation::MergeScans { scans }),
         (text(), any::<u64>()).prop_map(|(device, device_seq)| Operation::Annul { device, device_seq }),
         any::<([u8; 32], bool)>().prop_map(|(seed, first_only)| Operation::AddTicketKey { seed, first_only }),

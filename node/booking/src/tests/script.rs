@@ -46,19 +46,23 @@
 //! report o1 cancelled 0 1400, not-cancelled 0                the answer to `cancel-leg`
 //! report o1 exchange 0 general@15:00 adult=2                 the buyer exchanges the places of leg 0
 //! report o1 hold-for-exchange 0 o1/0+                        the venue holds the new places of exchange 0
-//! report o1 exchanged 0 -500 2, costs-more 0 1400            the answer to `exchange-leg`; 2: the leg's number of
-//! lines report o1 venue-cancelled 1 0 1400                         the venue of leg 1 cancelled visits, for the first
-//! time report o1 refund 0 pending|succeeded|failed|error [0]      error: one that the provider stores; [0]: its round
-//! claim o1 (or o1/1), erase o1                               a worker takes over the task; the contact is erased wake
-//! o1 0, settle o1 0                                     payment 0 has news; staff have paid out refund 0 on-account b1
-//! confirms a booking that is paid by a bill show o1, contact? o1, tasks? 10:00, balance? o1            balance: the
-//! sums of its postings at all venues payments? 2                                                the money at providers
-//! on 2027-01-15, for venue 2
+//! report o1 exchanged 0 -500 2, costs-more 0 1400            the answer to `exchange-leg`; 2: the leg's lines
+//! report o1 venue-cancelled 1 0 1400                         the venue of leg 1 cancelled visits, the first time
+//! report o1 refund 0 pending|succeeded|failed|error [0]      error: one that the provider stores; [0]: its round
+//! extend-leg o1/1 09:50, report o1 extended [09:50]          more time: first the other legs, then the order
+//! quote o1/0 general@15:00 adult=2                           the difference in price of an exchange
+//! claim o1 (or o1/1)                                         a worker takes over the task
+//! set-contact o1 anna@example.org, erase o1                  the contact is set or erased
+//! wake o1 0, settle o1 0                                     payment 0 has news; staff have paid out refund 0
+//! on-account b1                                              confirms a booking that is paid by a bill
+//! show o1, contact? o1, tasks? 10:00, balance? o1            balance: the sums of its postings at all venues
+//! lost? o1                                                   finds the order's contact by its reference
+//! payments? 2                                                the money at providers on 2027-01-15, for venue 2
 //! ```
 //!
 //! `rules 1` applies everything that follows with the first release's rules. `cancel b1 0 cash=till-1` (or `cash=card`)
 //! says how money is refunded, and so does a rebook. `let-in b1#0 device/1` is an `admit` by staff who overrule a full
-//! building.
+//! building. `waive` also overrules the ticket's window; with a time, the gate was offline.
 //!
 //! Any command accepts `key=` (by default a key of its own, except for operations without keys), `venue=` (default 1)
 //! and `by=anna:counter` (the member of staff for the audit log, which `audit` prints). A line that begins with `+`
@@ -281,7 +285,9 @@ impl World {
                     write!(output, "{:?} from {from} until {until}", ticket.ticket.status).unwrap();
                     let claims = ticket.payload.as_deref().map(|payload| Claims::read(payload).unwrap());
                     if let Some(claims) = claims {
-                        write!(output, ", serial {} signed by key {}", claims.serial, claims.key).unwrap();
+                        let serial = ticket.ticket.serial;
+                        assert_eq!(claims.serial, serial & u64::from(u32::MAX));
+                        write!(output, ", serial {serial} signed by key {}", claims.key).unwrap();
                     }
                     output.push('\n');
                     for scan in &ticket.scans {

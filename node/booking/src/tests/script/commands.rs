@@ -72,6 +72,11 @@ impl World {
                 payment,
             },
             "let-in" => Operation::LetIn(self.scan(words).admit),
+            "waive" => {
+                let Scan { admit, at } = self.scan(words);
+                let scanned_at = words.iter().any(|word| word.contains(':')).then_some(at);
+                Operation::Waive { admit, scanned_at }
+            }
             "admit" => Operation::Admit(self.scan(words).admit),
             "merge" => Operation::MergeScans {
                 scans: words
