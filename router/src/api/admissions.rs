@@ -5,25 +5,32 @@
 //! response sends the same scan again, and needs no Idempotency-Key. This module checks the signature of a QR code; the
 //! venue's shard decides whether the ticket admits a visitor.
 
+mod response;
+
 use axum::body::Bytes;
 use axum::response::Response;
+use futures::{StreamExt, TryStreamExt, stream};
 use http::StatusCode;
-use rotunda_booking::admission::{
-    AdmissionView, Admit, Direction, FirstAdmission, MAX_GATE, MAX_MERGED, Scan, Verdict,
-};
+use rotunda_booking::admission::{Admit, Direction, MAX_GATE, MAX_MERGED, Scan};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::{CommandKey, VenueNo};
 use rotunda_booking::outcome::{Outcome, RefusalCode};
 use rotunda_booking::time::Timestamp;
+use rotunda_protocol::version::WAIVERS;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
+pub(super) use self::response::Admission;
+use self::response::rejected_scan;
 use super::body;
 use super::call::{Call, json};
 use super::error::{Code, Issue, Problem, ProblemBody};
 use super::scanned_code::{ScannedCode, identify};
 use crate::idempotency::Fingerprint;
+
+/// Number of overrides of one batch that are sent to the shard at once. The others wait.
+const CONCURRENT_OVERRIDES: usize = 32;
 
 /// The direction of a visitor at a gate.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, ToSchema)]
@@ -67,8 +74,8 @@ pub(crate) struct AdmitRequest {
     /// Direction of the visitor. Default: `entry`.
     #[serde(default)]
     direction: DirectionName,
-    /// Admit the visitor although the building is full. This is a new scan with the next `device_seq`, and it is
-    /// recorded in the venue's audit log.
+    /// Admit the visitor although the building is full or, from cluster version 7 on, the ticket is for another time or
+    /// day. This is a new scan with the next `device_seq`, and it is recorded in the venue's audit log.
     #[serde(default)]
     let_in: bool,
 }
@@ -102,6 +109,10 @@ pub(crate) struct OfflineScan {
     /// When the ticket was scanned, by the device's clock.
     #[schema(format = DateTime)]
     scanned_at: String,
+    /// Staff admitted the visitor although the building was full or the ticket was for another time or day. This is
+    /// recorded in the venue's audit log. Before cluster version 7 the scan is stored like any other.
+    #[serde(default)]
+    let_in: bool,
 }
 
 /// A scan to annul.
@@ -116,91 +127,6 @@ pub(crate) struct Annul {
     device_seq: u64,
 }
 
-/// The result of a scan.
-#[derive(Clone, Copy, Debug, Serialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum AdmissionResult {
-    /// The visitor may pass.
-    Accepted,
-    /// The ticket was already admitted; `first` says when and where.
-    Duplicate,
-    /// The visitor may not pass; `reason` says why.
-    Rejected,
-    /// Staff annulled the scan.
-    Annulled,
-}
-
-/// A scan and its result.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Admission {
-    result: AdmissionResult,
-    /// Why the scan was rejected:
-    /// - `wrong_venue`, `wrong_day`, `outside_window`: the ticket is for another venue, day or time;
-    /// - `void`: the ticket was cancelled or exchanged;
-    /// - `unknown`: there is no such ticket;
-    /// - `not_inside`: an exit of a visitor who is not inside;
-    /// - `building_full`: the ticket is valid, but the building is full;
-    /// - `forged`: the signature of the QR code is invalid;
-    /// - `unreadable`: the text is not that of a ticket;
-    /// - `keyboard_layout`: a hand scanner typed a ticket's code with another keyboard layout than the computer's. Set
-    ///   both to the same layout.
-    ///
-    /// An accepted scan has the reason `building_full` if staff admitted the visitor although the building was full.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(example = "wrong_day")]
-    reason: Option<&'static str>,
-    /// Ticket id.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    ticket: Option<String>,
-    /// Name of the gate.
-    gate: String,
-    /// Name of the scanning device.
-    device: String,
-    /// The device's number of the scan.
-    device_seq: u64,
-    direction: DirectionName,
-    /// When the ticket was scanned: the cluster's time for an online gate, the device's for an offline one. Missing if
-    /// the code was forged or unreadable, because such scans are not stored.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(format = DateTime)]
-    at: Option<String>,
-    /// For a duplicate: the earlier admission with the same ticket.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    first: Option<First>,
-    /// What the ticket is for, if it is one of this venue.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    admits: Option<Admits>,
-}
-
-/// When and where a ticket was first admitted.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct First {
-    /// Time of the scan.
-    #[schema(format = DateTime)]
-    at: String,
-    /// Name of the gate.
-    gate: String,
-    /// Name of the scanning device.
-    device: String,
-    /// The device's number of the scan.
-    device_seq: u64,
-}
-
-/// What a ticket admits to, for the staff at a gate.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Admits {
-    /// Unit id.
-    #[schema(example = "adult")]
-    unit: String,
-    /// Slot id.
-    #[schema(example = "general@2027-01-15T10:00+00:00")]
-    slot: String,
-    /// Serial number of the ticket within the venue.
-    serial: u64,
-    /// Whether the visitor must show an identity card.
-    id_required: bool,
-}
-
 /// The results of a batch of offline scans.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct Merged {
@@ -209,57 +135,6 @@ pub(crate) struct Merged {
     /// All scans of the same tickets that were not accepted, from this batch or earlier; and the scans whose codes were
     /// forged or unreadable.
     conflicts: Vec<Admission>,
-}
-
-impl Admission {
-    pub(super) fn of(view: &AdmissionView) -> Self {
-        let time = |at: Timestamp| at.to_rfc3339(view.offset_minutes);
-        let first = |first: &FirstAdmission| First {
-            at: time(first.at),
-            gate: first.gate.clone(),
-            device: first.device.clone(),
-            device_seq: first.device_seq,
-        };
-        let (result, reason) = match view.verdict {
-            Verdict::Accepted => (AdmissionResult::Accepted, None),
-            Verdict::LetIn => (AdmissionResult::Accepted, Some(Verdict::BuildingFull.as_str())),
-            Verdict::Duplicate => (AdmissionResult::Duplicate, None),
-            Verdict::Annulled => (AdmissionResult::Annulled, None),
-            Verdict::WrongVenue
-            | Verdict::WrongDay
-            | Verdict::OutsideWindow
-            | Verdict::Void
-            | Verdict::Unknown
-            | Verdict::NotInside
-            | Verdict::BuildingFull => (AdmissionResult::Rejected, Some(view.verdict.as_str())),
-        };
-        Self {
-            result,
-            reason,
-            ticket: Some(view.ticket.to_string()),
-            gate: view.gate.clone(),
-            device: view.device.clone(),
-            device_seq: view.device_seq,
-            direction: match view.direction {
-                Direction::Entry => DirectionName::Entry,
-                Direction::Exit => DirectionName::Exit,
-            },
-            at: Some(time(view.at)),
-            first: view.first.as_ref().map(first),
-            admits: view.admits.as_ref().map(|admits| Admits {
-                unit: admits.unit.clone(),
-                slot: admits.slot.to_text(),
-                serial: admits.serial,
-                id_required: admits.id_required,
-            }),
-        }
-    }
-
-    /// Without `admits`, for responses that have the ticket's details already.
-    pub(super) fn without_admits(mut self) -> Self {
-        self.admits = None;
-        self
-    }
 }
 
 /// The error if the name of the gate or device is empty or too long.
@@ -277,9 +152,9 @@ fn check_names(pointer: &str, gate: &str, device: &str) -> Option<Issue> {
 
 /// Check a ticket at a gate, and admit its visitor.
 ///
-/// The scan is stored under its venue, device and `device_seq`. Sent again, it gets the same response, so no
+/// The scan is stored under its venue, device and `device_seq`. Sent again, it gets the same result, so no
 /// Idempotency-Key is needed. The status is 200 also for a rejected scan; see `result`. The scan is rejected if the
-/// building is full.
+/// building is full. The name of the unit follows `Accept-Language`.
 #[utoipa::path(
     post, path = "/v1/admissions", tag = "gates", request_body = AdmitRequest,
     responses(
@@ -303,31 +178,22 @@ pub(crate) async fn admit(call: Call, bytes: Bytes) -> Result<Response, Problem>
             return Ok(json(StatusCode::OK, &answer));
         }
     };
-    let direction: Direction = request.direction.into();
-    let key = scan_key(venue.number, &request.device, request.device_seq);
-    let mut fingerprint = Fingerprint::of("admit");
-    fingerprint.text(&ticket.to_string()).number(direction as u64);
     let admit = Admit {
         ticket,
         gate: request.gate,
         device: request.device,
         device_seq: request.device_seq,
-        direction,
+        direction: request.direction.into(),
     };
-    // The scans of gates are not audited, but every override of the building's limit is.
-    let (actor, operation) = if request.let_in {
-        fingerprint.text("let in");
-        (call.token_actor(), Operation::LetIn(admit))
-    } else {
-        (None, Operation::Admit(admit))
+    let operation = match request.let_in {
+        false => Operation::Admit,
+        true if has_waivers(&call)? => |admit| Operation::Waive {
+            admit,
+            scanned_at: None,
+        },
+        true => Operation::LetIn,
     };
-    let command = Command {
-        key: Some(key),
-        fingerprint: fingerprint.hash64(),
-        venue: venue.number,
-        actor,
-        operation,
-    };
+    let command = scan_command(&call, venue.number, admit, request.let_in, operation);
     let applied = call
         .apply(&command, "/v1/admissions", |_, _| "/ticket".to_owned())
         .await;
@@ -343,7 +209,8 @@ pub(crate) async fn admit(call: Call, bytes: Bytes) -> Result<Response, Problem>
     let Outcome::Admission(view) = &applied.outcome else {
         return Err(applied.unexpected_outcome());
     };
-    Ok(applied.with_commit_headers(json(StatusCode::OK, &Admission::of(view))))
+    let admission = Admission::with_details(&call, &venue, view).await;
+    Ok(applied.with_commit_headers(json(StatusCode::OK, &admission)))
 }
 
 /// Send scans that a gate made while it was offline.
@@ -371,6 +238,7 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
     // command, because their code is forged or unreadable.
     let mut positions = Vec::with_capacity(sent.len());
     let mut rejected = Vec::new();
+    let mut overrides = Vec::new();
     for (n, scan) in sent.into_iter().enumerate() {
         if let Some(issue) = check_names(&format!("/scans/{n}"), &scan.gate, &scan.device) {
             issues.push(issue);
@@ -386,7 +254,7 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
         match identify(&call, &venue, &scan.ticket).await? {
             ScannedCode::Ticket(ticket) => {
                 positions.push(n);
-                scans.push(Scan {
+                let stored = Scan {
                     admit: Admit {
                         ticket,
                         gate: scan.gate,
@@ -395,7 +263,9 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
                         direction: scan.direction.into(),
                     },
                     at,
-                });
+                };
+                overrides.extend(scan.let_in.then(|| stored.clone()));
+                scans.push(stored);
             }
             ScannedCode::Invalid(reason) => rejected.push((n, reason, scan)),
         }
@@ -407,6 +277,9 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
              was stored.",
         )
         .issues(issues));
+    }
+    if has_waivers(&call)? {
+        store_overrides(&call, venue.number, overrides).await?;
     }
     let command = Command {
         // Idempotent by content: merging the same scans again changes nothing.
@@ -480,6 +353,49 @@ pub(crate) async fn annul(call: Call, bytes: Bytes) -> Result<Response, Problem>
     Ok(applied.with_commit_headers(json(StatusCode::OK, &Admission::of(view))))
 }
 
+/// Whether all nodes know [`Operation::Waive`].
+fn has_waivers(call: &Call) -> Result<bool, Problem> {
+    Ok(call.shard_map()?.cluster_version() >= WAIVERS)
+}
+
+/// Stores the offline scans whose visitors staff let in. Each is a command of its own, and so a line in the audit log.
+/// Refusals are ignored: merging the whole batch afterwards reports them, and the results of these scans.
+async fn store_overrides(call: &Call, venue: VenueNo, scans: Vec<Scan>) -> Result<(), Problem> {
+    let store = |Scan { admit, at }| async move {
+        let scanned_at = Some(at);
+        let command = scan_command(call, venue, admit, true, |admit| Operation::Waive { admit, scanned_at });
+        call.submit(&command).await.map(drop)
+    };
+    let stored = stream::iter(scans).map(store).buffered(CONCURRENT_OVERRIDES);
+    stored.try_collect().await
+}
+
+/// The command for one scan. Its key and fingerprint do not depend on the time, so an online request that got no
+/// response can be repeated in a batch.
+fn scan_command(
+    call: &Call,
+    venue: VenueNo,
+    admit: Admit,
+    let_in: bool,
+    operation: impl FnOnce(Admit) -> Operation,
+) -> Command {
+    let mut fingerprint = Fingerprint::of("admit");
+    fingerprint
+        .text(&admit.ticket.to_string())
+        .number(admit.direction as u64);
+    if let_in {
+        fingerprint.text("let in");
+    }
+    Command {
+        key: Some(scan_key(venue, &admit.device, admit.device_seq)),
+        fingerprint: fingerprint.hash64(),
+        venue,
+        // The scans of gates are not audited, but every override is.
+        actor: let_in.then(|| call.token_actor()).flatten(),
+        operation: operation(admit),
+    }
+}
+
 /// The idempotency key of a scan. A cryptographic digest, so that nobody can construct two scans with the same key.
 fn scan_key(venue: VenueNo, device: &str, device_seq: u64) -> CommandKey {
     let mut digest = Sha256::new();
@@ -491,25 +407,4 @@ fn scan_key(venue: VenueNo, device: &str, device_seq: u64) -> CommandKey {
     let mut key = [0; 16];
     key.copy_from_slice(&bytes[..16]);
     CommandKey(key)
-}
-
-fn rejected_scan(
-    reason: &'static str,
-    gate: String,
-    device: String,
-    device_seq: u64,
-    direction: DirectionName,
-) -> Admission {
-    Admission {
-        result: AdmissionResult::Rejected,
-        reason: Some(reason),
-        ticket: None,
-        gate,
-        device,
-        device_seq,
-        direction,
-        at: None,
-        first: None,
-        admits: None,
-    }
 }

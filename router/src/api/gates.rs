@@ -1,6 +1,8 @@
 //! Data for gates: the gate bundle, which has what a gate needs to work offline, and how many people are in the
 //! building.
 
+pub(super) mod units;
+
 use axum::response::Response;
 use http::StatusCode;
 use http::header::RETRY_AFTER;
@@ -12,8 +14,10 @@ use rotunda_protocol::shard_map::VenueInfo;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use self::units::GateUnit;
 use super::call::{Call, PathParams, hex, json, query_json, query_response, unknown_venue};
 use super::error::{Code, Problem, ProblemBody};
+use super::language::Localizer;
 use super::service_days;
 use super::venues::venue_catalogue;
 use super::views::AsOf;
@@ -22,9 +26,10 @@ use crate::venue_clock::VenueClock;
 /// Largest number of days in a bundle, because a gate's device keeps it in memory.
 const MAX_BUNDLE_DAYS: i32 = 31;
 
-/// The data that a gate needs to work offline.
+/// The data that a gate needs to work offline. The signature covers only `text`, which decides whether a ticket is
+/// valid. The fields after it are from the catalogue.
 #[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct GateBundle {
+pub(crate) struct GateBundle<'a> {
     /// Text with one item per line; every line ends with a line feed:
     /// - `rotunda-gate-bundle 1`
     /// - `venue <id> <number>`
@@ -42,6 +47,20 @@ pub(crate) struct GateBundle {
     key: u16,
     /// Ed25519 signature in hexadecimal, over `rotunda gate bundle 1`, a zero byte, and the text.
     signature: String,
+    /// Name of the venue, in the chosen language.
+    venue_name: &'a str,
+    /// Time zone of the venue, as an IANA name.
+    #[schema(example = "Europe/Lisbon")]
+    time_zone: &'a str,
+    /// Largest number of people allowed in the building.
+    building_capacity: u32,
+    /// Whether tickets are scanned at the exits; missing if the catalogue does not say. If false, visitors who may come
+    /// back need no scanned exit first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exits_scanned: Option<bool>,
+    /// The units of all products. A ticket without a unit tag, or with one that is not listed, is valid too, but its
+    /// unit is unknown.
+    units: Vec<GateUnit<'a>>,
 }
 
 /// The number of people in the building.
@@ -81,6 +100,7 @@ pub(crate) struct Occupancy<'a> {
         ("venue" = String, Path, description = "Venue id"),
         ("from" = String, Query, description = "First service day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
+        ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
     ),
     responses(
         (status = 200, body = GateBundle),
@@ -103,12 +123,19 @@ pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> 
             "The venue has no key to sign the bundle with.",
         ));
     };
+    let catalogue = venue_catalogue(&call, &slug).await?;
+    let (definition, mut localizer) = (&catalogue.definition, Localizer::of(&call.headers));
     let bundle = GateBundle {
         text,
         key,
         signature: hex(&signature),
+        venue_name: localizer.name(&definition.language, &definition.name, &definition.texts),
+        time_zone: &definition.time_zone,
+        building_capacity: definition.building_capacity,
+        exits_scanned: definition.exits_scanned,
+        units: units::all(definition, &mut localizer),
     };
-    Ok(query_json(answered.shard, answered.index, &bundle))
+    Ok(localizer.add_headers(query_json(answered.shard, answered.index, &bundle)))
 }
 
 /// Get the number of people in the building.

@@ -57,6 +57,10 @@ pub(crate) struct TicketKey {
 /// are big-endian. The Ed25519 signature is over the text `rotunda ticket 1`, a zero byte, and all bytes before the
 /// signature.
 ///
+/// In tickets that are issued from cluster version 6 on, the highest bit of the serial number's bytes is set. The first
+/// two of these bytes are then a unit tag, which the gate bundle explains, and the other four the lowest 32 bits of the
+/// serial number.
+///
 /// A ticket id consists of the venue's number (4 bytes), the booking's sequence number within the venue (6), the
 /// ticket's number within the booking, from 0 (2), and a secret (8). Elsewhere in this API it is written as Crockford
 /// base 32 of these 20 bytes. The alphabet is `0123456789ABCDEFGHJKMNPQRSTVWXYZ`, with five bits per character, highest
