@@ -6,27 +6,31 @@
 //! of the guesser, and [`authorize`], which checks the caller against the route's rule, after it. Only SHA-256 digests
 //! of tokens are kept; those of the settings are compared in constant time.
 //!
-//! There are no user accounts, and tokens do not expire.
+//! Staff pages send the cookie of a [`session`] instead of a token. There are no user accounts, and tokens do not
+//! expire.
 
+pub(crate) mod cookie;
+pub(crate) mod session;
 mod settings;
 
 use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
-use http::{HeaderMap, HeaderName};
+use http::header::{AUTHORIZATION, RETRY_AFTER, WWW_AUTHENTICATE};
+use http::{HeaderMap, HeaderName, HeaderValue};
 use rotunda_booking::command::Role;
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::token::{Holder, plain_name};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::access::{Rule, Scope};
+use crate::access::{self, Rule, Scope};
 use crate::api::error::{Code, Problem};
 use crate::backend::Backend;
 use crate::server::RouterState;
 
+pub use session::NoSession;
 pub use settings::{RoleName, TokenError, TokenSetting, Tokens};
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
@@ -39,16 +43,16 @@ pub(crate) const MAX_HOPS: usize = 32;
 pub struct Caller {
     /// The IP address of the client, behind trusted proxies.
     pub address: IpAddr,
-    /// The credential in the `Authorization` header.
+    /// The credential in the `Authorization` header or, without that header, in the cookie of a staff page.
     pub credential: Credential,
 }
 
 /// The credential of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Credential {
-    /// No `Authorization` header.
+    /// No `Authorization` header, and no cookie that counts.
     None,
-    /// A valid token.
+    /// A valid token, or the cookie of a valid session.
     Token {
         /// The name, the role and the venues of the token.
         holder: Arc<Holder>,
@@ -57,6 +61,8 @@ pub enum Credential {
     },
     /// An `Authorization` header without a valid token.
     Unknown,
+    /// A cookie without a valid session.
+    NoSession(NoSession),
 }
 
 impl Caller {
@@ -70,7 +76,7 @@ impl Caller {
             // The cluster does not know the names in the settings, so an issued and a configured token may share a
             // name.
             Credential::Token { holder, issued: true } => format!("issued:{}", holder.name),
-            Credential::None | Credential::Unknown => "anonymous".to_owned(),
+            Credential::None | Credential::Unknown | Credential::NoSession(_) => "anonymous".to_owned(),
         }
     }
 
@@ -85,7 +91,7 @@ impl Caller {
     pub fn holder(&self) -> Option<&Arc<Holder>> {
         match &self.credential {
             Credential::Token { holder, .. } => Some(holder),
-            Credential::None | Credential::Unknown => None,
+            Credential::None | Credential::Unknown | Credential::NoSession(_) => None,
         }
     }
 
@@ -107,10 +113,15 @@ pub(crate) fn identify(state: &RouterState, peer: IpAddr, headers: &HeaderMap) -
 /// Refuses an invalid token, and a caller whom the route's rule does not allow. `rule` is `None` if no route matches.
 /// Runs after the rate limiter.
 pub(crate) fn authorize(caller: &Caller, rule: Option<Rule>) -> Result<(), Problem> {
-    if caller.credential == Credential::Unknown {
-        return Err(unauthorized(
-            "The bearer token is unknown. Check it for typing errors, or omit the header.",
-        ));
+    match caller.credential {
+        Credential::Unknown => {
+            return Err(unauthorized(
+                "The bearer token is unknown. Check it for typing errors, or omit the header.",
+            ));
+        }
+        // A browser with an old cookie must be able to sign in and out.
+        Credential::NoSession(reason) if rule != Some(access::SESSION) => return Err(no_session(reason)),
+        _ => {}
     }
     let Some(rule) = rule else { return Ok(()) };
     match caller.holder() {
@@ -188,26 +199,33 @@ fn scope_text(holder: &Holder) -> String {
     }
 }
 
-fn unauthorized(detail: impl Into<Cow<'static, str>>) -> Problem {
+/// The error for a cookie without a valid session.
+pub(crate) fn no_session(reason: NoSession) -> Problem {
+    match reason {
+        NoSession::Ended => unauthorized("The session has expired or was ended. Sign in again."),
+        NoSession::NotReceived => Problem::new(
+            Code::Unavailable,
+            "This router has not received the session from the cluster yet. Try again in a second.",
+        )
+        .header(RETRY_AFTER, "1"),
+    }
+}
+
+pub(crate) fn unauthorized(detail: impl Into<Cow<'static, str>>) -> Problem {
     Problem::new(Code::Unauthorized, detail).header(WWW_AUTHENTICATE, "Bearer realm=\"rotunda\"")
 }
 
 fn credential(headers: &HeaderMap, tokens: &Tokens, backend: &dyn Backend) -> Credential {
     let mut values = headers.get_all(AUTHORIZATION).iter();
     let Some(value) = values.next() else {
-        return Credential::None;
+        return session::credential(headers, tokens, backend);
     };
     if values.next().is_some() {
         return Credential::Unknown;
     }
-    let bytes = value.as_bytes();
-    let Some((scheme, secret)) = bytes.split_at_checked(7) else {
+    let Some(digest) = bearer_digest(value) else {
         return Credential::Unknown;
     };
-    if !scheme.eq_ignore_ascii_case(b"Bearer ") {
-        return Credential::Unknown;
-    }
-    let digest: [u8; 32] = Sha256::digest(secret.trim_ascii()).into();
     if let Some(known) = tokens.find(&digest) {
         return Credential::Token {
             holder: known.holder.clone(),
@@ -221,6 +239,13 @@ fn credential(headers: &HeaderMap, tokens: &Tokens, backend: &dyn Backend) -> Cr
         },
         None => Credential::Unknown,
     }
+}
+
+/// The SHA-256 of the token in an `Authorization` header; `None` for another scheme than `Bearer`.
+pub(crate) fn bearer_digest(value: &HeaderValue) -> Option<[u8; 32]> {
+    let (scheme, secret) = value.as_bytes().split_at_checked(7)?;
+    let is_bearer = scheme.eq_ignore_ascii_case(b"Bearer ");
+    is_bearer.then(|| Sha256::digest(secret.trim_ascii()).into())
 }
 
 /// The address of the client, which quotas are counted by. That is the peer, or, if the peer is a trusted proxy, the

@@ -20,6 +20,7 @@ pub use rotunda_protocol::client::{
 };
 pub use rotunda_protocol::error::ClientError;
 pub use rotunda_protocol::limits::{ClusterLimit, ClusterLimits};
+pub use rotunda_protocol::session::SessionChange;
 pub use rotunda_protocol::shard_map::{NodeInfo, ShardMap};
 pub use rotunda_protocol::token::{NewToken, TokenOutcome};
 use rotunda_telemetry::traces::{Kind, Span};
@@ -76,6 +77,13 @@ pub trait Backend: Send + Sync + 'static {
         by: &'a str,
         deadline: Instant,
     ) -> BoxFuture<'a, Result<TokenOutcome, ClientError>>;
+
+    /// Opens or ends a session, or uses a sign-in link. The shard map shows it when this returns.
+    fn change_session(
+        &self,
+        change: SessionChange,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<TokenOutcome, ClientError>>;
 
     /// Replaces the quotas that apply at all routers. The shard map has them when this returns. `by` is the name of the
     /// token that requests it.
@@ -200,6 +208,14 @@ impl Backend for ClusterClient {
         deadline: Instant,
     ) -> BoxFuture<'a, Result<TokenOutcome, ClientError>> {
         Box::pin(ClusterClient::revoke_token(self, name, by, deadline))
+    }
+
+    fn change_session(
+        &self,
+        change: SessionChange,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Result<TokenOutcome, ClientError>> {
+        Box::pin(ClusterClient::change_session(self, change, deadline))
     }
 
     fn set_limits<'a>(

@@ -6,8 +6,8 @@
 //! port to a page of an allowed origin names that origin, errors included. [`crate::api::App`] calls this module before
 //! and after each request.
 //!
-//! Credentials are not supported (`Access-Control-Allow-Credentials`): the API uses no cookies, and a page sends its
-//! token itself. Without the setting `allowed_origin`, this module changes nothing.
+//! Credentials are not supported (`Access-Control-Allow-Credentials`): other sites must not use the cookie of staff,
+//! and send a token instead. Without the setting `allowed_origin`, this module changes nothing.
 
 use axum::response::{IntoResponse, Response};
 use http::header::{

@@ -89,6 +89,13 @@ impl Key {
         })
     }
 
+    /// A digest of the key and a `secret`, which only a caller who knows both can compute.
+    #[must_use]
+    pub fn secret_digest(&self, purpose: &str, secret: &str) -> [u8; 32] {
+        // A key contains no zero byte, so different inputs give different texts.
+        Sha256::digest(format!("rotunda {purpose} 1\0{}\0{secret}", self.0)).into()
+    }
+
     /// Whether the key looks random: a random UUID, or at least as many hexadecimal digits. A random key in another
     /// format counts as guessable, which its owner notices only when a retry comes from another network.
     #[must_use]

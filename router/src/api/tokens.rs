@@ -5,7 +5,8 @@
 //! network has its own token names, and a name is never reused there. A caller whose token is bound to a network sees
 //! only that network's tokens. The meta group, a Raft group of all nodes, stores the tokens in the shard map, and
 //! routers and nodes receive them with it. Times are those of the meta group's leader. Tokens in the router's settings
-//! are not listed here; change them in the settings.
+//! are not listed here; change them in the settings. Sign-in links (`session::links`) are listed and revoked like
+//! tokens.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -16,10 +17,11 @@ use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::ids::is_slug;
 use rotunda_protocol::error::ClientError;
+use rotunda_protocol::session::SessionInfo;
 use rotunda_protocol::shard_map::ShardMap;
 use rotunda_protocol::token::{
-    AuditStamp, MAX_CLUSTER_TOKENS, MAX_CLUSTER_VENUES, MAX_NETWORK_TOKENS, MAX_NETWORK_VENUES, MAX_TOKEN_NAMES,
-    MAX_TOKEN_VENUES, MAX_TOKENS, MAX_VENUES, NewToken, TokenInfo, TokenOutcome, plain_name,
+    AuditStamp, Holder, MAX_CLUSTER_TOKENS, MAX_CLUSTER_VENUES, MAX_NETWORK_TOKENS, MAX_NETWORK_VENUES,
+    MAX_TOKEN_NAMES, MAX_TOKEN_VENUES, MAX_TOKENS, MAX_VENUES, NewToken, TokenInfo, TokenOutcome, plain_name,
 };
 use rotunda_protocol::version::NETWORK_TOKENS;
 use serde::{Deserialize, Serialize};
@@ -29,6 +31,7 @@ use utoipa::ToSchema;
 use super::body;
 use super::call::{Call, PathParams, author, json, no_store};
 use super::error::{Code, Issue, Problem, ProblemBody};
+use super::session;
 use crate::auth::{self, RoleName};
 
 /// Length of a secret, in random 64-bit numbers.
@@ -91,12 +94,22 @@ pub(crate) struct Token<'a> {
     revoked_from: Option<&'a str>,
     /// When the token was revoked, in UTC.
     revoked_at: Option<String>,
+    /// For a sign-in link: its name for people.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "South door")]
+    label: Option<&'a str>,
+    /// For a sign-in link: whether a device has signed in with it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    used: Option<bool>,
+    /// For a sign-in link: when the link expires or, once it is used, its session; in UTC.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_at: Option<String>,
 }
 
 /// The tokens that the caller may see: those of its network, or all if its own token is valid for all networks.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct TokenList<'a> {
-    /// The tokens, sorted by name. Revoked ones are included.
+    /// The tokens, and the sign-in links that have not expired, sorted by name. Revoked ones are included.
     tokens: Vec<Token<'a>>,
 }
 
@@ -169,13 +182,13 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     let holder = call.caller.holder();
     let is_seen = |token: &&TokenInfo| holder.is_none_or(|holder| holder.is_of(token.holder.network.as_deref()));
     let tokens = map.tokens().iter().filter(is_seen);
-    let body = TokenList {
-        tokens: tokens.map(token_json).collect(),
-    };
-    Ok(no_store(json(StatusCode::OK, &body)))
+    let links = map.sessions().iter().filter_map(|link| link_json(&call, link));
+    let mut tokens: Vec<Token<'_>> = tokens.map(token_json).chain(links).collect();
+    tokens.sort_by_key(|token| token.name);
+    Ok(no_store(json(StatusCode::OK, &TokenList { tokens })))
 }
 
-/// Revoke a token.
+/// Revoke a token or a sign-in link, and end its sessions.
 ///
 /// This router refuses the token immediately, the others as soon as they have received the new shard map, which usually
 /// takes well under a second. The name is never reused. Revoking a token again changes nothing. If several networks
@@ -191,6 +204,14 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
 )]
 pub(crate) async fn revoke(call: Call, PathParams(name): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;
+    let map = call.shard_map()?;
+    if let Some(link) = map.session(&name).filter(|link| link_json(&call, link).is_some()) {
+        session::end(&call, link.name.clone(), author(&call)).await?;
+        let map = call.shard_map()?;
+        let link = map.session(&name).and_then(|link| link_json(&call, link));
+        let link = link.ok_or_else(|| unknown_token(&name))?;
+        return Ok(no_store(json(StatusCode::OK, &link)));
+    }
     let full_name = match find_token(&call, &name)? {
         Some(full_name) => full_name,
         // This router may not have received the token yet. But then its network is unknown, too, and a caller bound to
@@ -413,17 +434,38 @@ fn missing_in_map() -> Problem {
 }
 
 fn token_json(token: &TokenInfo) -> Token<'_> {
+    holder_json(&token.holder, &token.created, token.revoked.as_ref())
+}
+
+/// A sign-in link as a token. `None` if a token opened the session, if it has expired, or if it belongs to another
+/// network than the caller.
+fn link_json<'a>(call: &Call, session: &'a SessionInfo) -> Option<Token<'a>> {
+    let link = session.link()?;
+    let caller = call.caller.holder();
+    let is_seen = caller.is_none_or(|caller| caller.is_of(session.network.as_deref()));
+    (is_seen && call.state.backend.now() < session.expires_at).then(|| Token {
+        label: Some(&link.label),
+        used: Some(session.cookie.is_some()),
+        expires_at: Some(session.expires_at.to_rfc3339(0)),
+        ..holder_json(&link.holder, &session.created, session.ended.as_ref())
+    })
+}
+
+fn holder_json<'a>(holder: &'a Holder, created: &'a AuditStamp, revoked: Option<&'a AuditStamp>) -> Token<'a> {
     let time = |stamp: &AuditStamp| stamp.at.to_rfc3339(0);
     Token {
-        name: plain_name(&token.holder.name),
-        role: token.holder.role.as_str(),
-        network: token.holder.network.as_deref(),
-        venues: &token.holder.venues,
-        created_by: &token.created.by,
-        created_from: token.created.from.as_deref(),
-        created_at: time(&token.created),
-        revoked_by: token.revoked.as_ref().map(|stamp| stamp.by.as_str()),
-        revoked_from: token.revoked.as_ref().and_then(|stamp| stamp.from.as_deref()),
-        revoked_at: token.revoked.as_ref().map(time),
+        name: plain_name(&holder.name),
+        role: holder.role.as_str(),
+        network: holder.network.as_deref(),
+        venues: &holder.venues,
+        created_by: &created.by,
+        created_from: created.from.as_deref(),
+        created_at: time(created),
+        revoked_by: revoked.map(|stamp| stamp.by.as_str()),
+        revoked_from: revoked.and_then(|stamp| stamp.from.as_deref()),
+        revoked_at: revoked.map(time),
+        label: None,
+        used: None,
+        expires_at: None,
     }
 }

@@ -117,7 +117,7 @@ pub struct Tokens {
 
 #[derive(Debug)]
 pub(super) struct ConfiguredToken {
-    digest: [u8; 32],
+    pub(super) digest: [u8; 32],
     pub(super) holder: Arc<Holder>,
 }
 
@@ -178,7 +178,11 @@ impl Tokens {
 
     /// Whether a token of the settings has this name.
     pub(crate) fn has(&self, name: &str) -> bool {
-        self.known.iter().any(|token| *token.holder.name == *name)
+        self.named(name).is_some()
+    }
+
+    pub(super) fn named(&self, name: &str) -> Option<&ConfiguredToken> {
+        self.known.iter().find(|token| *token.holder.name == *name)
     }
 
     pub(super) fn find(&self, digest: &[u8; 32]) -> Option<&ConfiguredToken> {

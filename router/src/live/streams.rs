@@ -52,7 +52,9 @@ impl StreamOwner {
     fn of(caller: &Caller) -> Self {
         match &caller.credential {
             Credential::Token { holder, .. } => Self::Token(holder.name.clone()),
-            Credential::None | Credential::Unknown => Self::Network(network_of(caller.address)),
+            Credential::None | Credential::Unknown | Credential::NoSession(_) => {
+                Self::Network(network_of(caller.address))
+            }
         }
     }
 }

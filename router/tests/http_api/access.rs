@@ -6,9 +6,11 @@ use rotunda_booking::command::Role;
 use rotunda_router::access::{MATRIX, Rule, Scope};
 use rotunda_router::auth::{RoleName, TokenSetting};
 use rotunda_router::config::Config;
+use serde_json::json;
 
 use crate::scripted_provider::PROVIDER;
-use crate::test_router::{ADMIN, Answer, NETWORK, TestRouter, config, hold, key};
+use crate::sessions;
+use crate::test_router::{ADMIN, Answer, NETWORK, TestRouter, claim, config, hold, key};
 
 /// The venue that the requests are about, and another one, to which the tokens of [`TokenScope::Venue`] are bound.
 const VENUE: &str = "lisbon-tides";
@@ -55,6 +57,18 @@ fn config_with_staff_tokens() -> Config {
     config
 }
 
+/// A router with the tokens of all roles that can store e-mail addresses, and the folder of its key file.
+async fn router_with_contact_keys() -> (TestRouter, tempfile::TempDir) {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("contact-keys");
+    rotunda_contacts::key_file::add_key(&file, "2026-11-22").unwrap();
+    let config = Config {
+        contact_keys_file: Some(file),
+        ..config_with_staff_tokens()
+    };
+    (TestRouter::with_orders(config).await, folder)
+}
+
 /// The name and the `Authorization` header of a role's token.
 fn credentials(role: Role, bound: TokenScope) -> (String, String) {
     let suffix = match bound {
@@ -67,10 +81,17 @@ fn credentials(role: Role, bound: TokenScope) -> (String, String) {
     (name, header)
 }
 
-/// The ids of a booking and of an order.
+/// The route that finds an order by its reference and e-mail address.
+const LOOKUPS: &str = "/v1/order-lookups";
+
+/// A buyer's e-mail address.
+const EMAIL: &str = "ann@example.org";
+
+/// The ids of a booking and of an order, and the reference of the order.
 struct Sold {
     booking: String,
     order: String,
+    reference: String,
 }
 
 /// The path template with an example value for each of its parameters.
@@ -89,6 +110,12 @@ fn example(path: &str, sold: &Sold) -> String {
         ("{node}", "1"),
         ("{key}", "1"),
         ("{*file}", "index.html"),
+        ("{lang}", "en"),
+        ("{product}", "general"),
+        ("{day}", "2026-12-01"),
+        ("{bundle}", "lisbon-pass"),
+        ("{hash}", "0"),
+        ("{*rest}", "nothing"),
     ]
     .iter()
     .fold(path.to_owned() + query(path), |path, (name, value)| {
@@ -102,6 +129,8 @@ fn query(path: &str) -> &'static str {
         "?from=2026-12-01"
     } else if path.ends_with("{venue}/bookings") {
         "?day=2026-12-01"
+    } else if path.ends_with("{venue}/days") {
+        "?product=general&from=2026-12-01&to=2026-12-02"
     } else {
         ""
     }
@@ -112,8 +141,11 @@ const SCAN: &str = r#""ticket":"00000400000000000000000000000000","gate":"main",
 
 /// A body that is valid enough for the router to read the venue from it and check the token's access, on routes whose
 /// path does not name the venue.
-fn body(method: &Method, path: &str) -> String {
+fn body(method: &Method, path: &str, sold: &Sold) -> String {
     match (method.as_str(), path) {
+        ("POST", LOOKUPS) => format!(r#"{{"reference":"{}","email":"{EMAIL}"}}"#, sold.reference),
+        ("PUT", "/v1/orders/{order}/contact") => format!(r#"{{"email":"{EMAIL}"}}"#),
+        ("POST", "/v1/admin/venues/{venue}/sign-in-links") => r#"{"name":"South door"}"#.to_owned(),
         ("POST", "/v1/bookings" | "/v1/orders") => hold(1),
         ("POST", "/v1/orders/{order}/payments") => r#"{"return_url":"https://tickets.example.org/thanks"}"#.to_owned(),
         ("POST", "/v1/admissions") => format!("{{\"venue\":\"{VENUE}\",{SCAN}}}"),
@@ -145,9 +177,18 @@ async fn send(router: &TestRouter, method: &Method, path: &str, sold: &Sold, tok
         !example.contains('{'),
         "add example values for the parameters of {path} to `example`"
     );
-    router
-        .request(method.as_str(), &example, &headers, body(method, path))
-        .await
+    let mut body = body(method, path, sold);
+    // The routes of sessions are open to every role, but their handlers need a code or a cookie.
+    let cookie;
+    if path == "/v1/session" {
+        cookie = sessions::sign_in(router, token.unwrap_or(ADMIN)).await;
+        if method != Method::POST {
+            headers.extend(sessions::staff(&cookie));
+        } else if token.is_none() {
+            body = sessions::new_link(router).await;
+        }
+    }
+    router.request(method.as_str(), &example, &headers, body).await
 }
 
 /// A new idempotency key for each request.
@@ -156,19 +197,19 @@ fn next_key(router: &TestRouter) -> String {
 }
 
 async fn sell_one(router: &TestRouter) -> Sold {
-    let hold = async |path: &str| {
-        let held = router.post(path, &key(9_999), &hold(1)).await;
-        held.json()["id"].as_str().unwrap().to_owned()
-    };
+    let hold = async |path: &str| router.post(path, &key(9_999), &hold(1)).await.json();
+    let (booking, order) = (hold("/v1/bookings").await, hold("/v1/orders").await);
+    let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
     Sold {
-        booking: hold("/v1/bookings").await,
-        order: hold("/v1/orders").await,
+        booking: text(&booking["id"]),
+        order: text(&order["id"]),
+        reference: text(&order["reference"]),
     }
 }
 
 #[tokio::test]
 async fn every_route_admits_exactly_the_roles_of_its_rule() {
-    let router = TestRouter::with_orders(config_with_staff_tokens()).await;
+    let (router, _keys) = router_with_contact_keys().await;
     let sold = sell_one(&router).await;
     let mut tried = 0;
     for (method, path, rule) in router.app.rules().iter() {
@@ -193,7 +234,7 @@ async fn every_route_admits_exactly_the_roles_of_its_rule() {
 /// Calls every route with a bound token of each role that is allowed there. Only routes for whose scope `is_open`
 /// returns true may accept the token.
 async fn assert_bound_tokens_are_limited(bound_to: TokenScope, is_open: fn(Scope) -> bool) {
-    let router = TestRouter::with_orders(config_with_staff_tokens()).await;
+    let (router, _keys) = router_with_contact_keys().await;
     let sold = sell_one(&router).await;
     for (method, path, rule) in router.app.rules().iter() {
         let roles = Role::ALL
@@ -209,6 +250,9 @@ async fn assert_bound_tokens_are_limited(bound_to: TokenScope, is_open: fn(Scope
             );
             if is_open(rule.scope) {
                 assert!(status != 401 && status != 403, "{what}");
+            } else if path == LOOKUPS {
+                // A 403 would confirm that the order exists. See `lookup_finds_only_orders_of_the_tokens_venues`.
+                assert!(status == 404 || status == 429, "{what}");
             } else {
                 assert_eq!(status, 403, "{what}");
             }
@@ -228,6 +272,29 @@ async fn token_of_another_network_reaches_only_public_data_and_its_own() {
     // Data of the token's own network is tested in `routes_about_all_venues_are_limited_to_the_tokens_network`.
     let is_open = |scope| matches!(scope, Scope::Any | Scope::Filtered | Scope::Network);
     assert_bound_tokens_are_limited(TokenScope::Network, is_open).await;
+}
+
+#[tokio::test]
+async fn lookup_finds_only_orders_of_the_tokens_venues() {
+    let (router, _keys) = router_with_contact_keys().await;
+    // A member's order costs nothing, so it gets its tickets without a payment.
+    let claim = claim("2100-01-01T00:00:00Z");
+    let line = json!({ "slot": "general@2026-12-01T10:00+00:00", "unit": "member", "quantity": 1, "claim": claim });
+    let order = json!({ "venue": VENUE, "lines": [line], "contact": { "email": EMAIL } });
+    let order = router.post("/v1/orders", &key(1), &order.to_string()).await.json();
+    let confirm = format!("/v1/orders/{}/confirm", order["id"].as_str().unwrap());
+    assert_eq!(router.post(&confirm, &key(2), "{}").await.status, 200);
+    let lookup = json!({ "reference": order["reference"], "email": EMAIL });
+    for (scope, status) in [
+        (TokenScope::Unbound, 200),
+        (TokenScope::Venue, 404),
+        (TokenScope::Network, 404),
+    ] {
+        let (_, token) = credentials(Role::Counter, scope);
+        let headers = [("authorization", token.as_str()), ("content-type", "application/json")];
+        let answer = router.request("POST", LOOKUPS, &headers, lookup.to_string()).await;
+        assert_eq!(answer.status, status, "{scope:?}");
+    }
 }
 
 /// The catalogue of a second network with one venue.
@@ -427,6 +494,17 @@ async fn matrix_grants_and_denies_as_specified() {
         "DELETE /v1/admin/nodes/{node}/drain",
     ] {
         assert_eq!(row(wanted).roles(), "operator", "{wanted}");
+    }
+    assert_eq!(
+        row("POST /v1/admin/venues/{venue}/sign-in-links").roles(),
+        "manager, operator"
+    );
+    // A sign-in link must not grant more than its issuer has.
+    for rule in MATRIX
+        .iter()
+        .filter(|rule| rule.may(Role::Gate) || rule.may(Role::Counter))
+    {
+        assert!(rule.may(Role::Manager) && rule.may(Role::Operator), "{}", rule.name);
     }
     assert!(!row("POST /v1/bookings").may(Role::Gate));
     for buyer in [Role::Visitor, Role::Kiosk, Role::Counter, Role::Reseller] {

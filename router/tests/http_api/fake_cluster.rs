@@ -19,6 +19,7 @@ use rotunda_booking::queries;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::rows::MapRows;
 use rotunda_booking::time::{ServiceDay, Timestamp};
+use rotunda_protocol::session::{SessionChange, SessionInfo};
 use rotunda_protocol::shard_map::{NodeInfo, ReplicaInfo, ShardInfo, VenueInfo};
 use rotunda_protocol::token::{AuditStamp, Holder, TokenInfo, plain_name, qualified_name};
 use rotunda_router::backend::{
@@ -43,9 +44,10 @@ struct Shard {
     now: Timestamp,
     venues: Vec<VenueInfo>,
     tokens: Vec<TokenInfo>,
+    sessions: Vec<SessionInfo>,
     limits: ClusterLimits,
-    /// Number of times that requests changed the quotas or the cluster's version. Each of these changes, and each new
-    /// venue, increases the version of the shard map by one.
+    /// Number of times that requests changed quotas, sessions or the cluster's version. Each of these changes, and each
+    /// new venue, increases the version of the shard map by one.
     changes: u64,
     cluster_version: u32,
 }
@@ -96,6 +98,7 @@ impl FakeCluster {
             now: START.parse_timestamp(),
             venues: Vec::new(),
             tokens: Vec::new(),
+            sessions: Vec::new(),
             limits: ClusterLimits::default(),
             changes: 0,
             cluster_version: 0,
@@ -114,6 +117,12 @@ impl FakeCluster {
     /// Raises the version of the cluster, as an operator would.
     pub(crate) fn raise_version(&self, to: u32) {
         self.shard.lock().cluster_version = to;
+    }
+
+    /// Moves the clock while the log stays as it is.
+    pub(crate) fn advance_without_entry(&self, minutes: i64) {
+        let mut shard = self.shard.lock();
+        shard.now = shard.now.plus_minutes(minutes);
     }
 
     /// Moves the clock, and ends the holds that expire.
@@ -210,6 +219,7 @@ impl Backend for FakeCluster {
         let version = 1 + shard.venues.len() as u64 + shard.changes;
         let map = ShardMap::new(version, "test".into(), vec![node], shards, shard.venues.clone()).unwrap();
         let map = map.with_tokens(shard.tokens.clone()).with_limits(shard.limits.clone());
+        let map = map.with_sessions(shard.sessions.clone());
         Arc::new(map.with_cluster_version(shard.cluster_version))
     }
 
@@ -388,6 +398,25 @@ impl Backend for FakeCluster {
             });
             token.revoked.get_or_insert(AuditStamp::read(by, at));
             Ok(TokenOutcome::Done)
+        }
+        .boxed()
+    }
+
+    fn change_session(
+        &self,
+        change: SessionChange,
+        _deadline: Instant,
+    ) -> BoxFuture<'_, Result<TokenOutcome, ClientError>> {
+        async move {
+            let fault = self.next_call().await;
+            if fault.is_some_and(|fault| fault != Fault::AnswerLost) {
+                return Err(ClientError::Unavailable);
+            }
+            let mut shard = self.shard.lock();
+            let now = shard.now;
+            shard.changes += 1;
+            let outcome = crate::sessions::apply(&mut shard.sessions, change, now);
+            fault.map_or(Ok(outcome), |_| Err(ClientError::Unavailable))
         }
         .boxed()
     }

@@ -9,6 +9,7 @@
 //! - `> version 6` sets the version of the cluster.
 //! - `> empty` starts without a catalogue.
 //! - `> new cluster` starts with the newest cluster version, which orders need.
+//! - `> contact keys` starts like `> new cluster`, with a key for buyers' e-mail addresses.
 //! - `> payment 1 authorised` changes the first payment at the provider, for example because the buyer has paid. Other
 //!   states are `processing`, `captured`, `voided` and `disputed`.
 //! - `> refunds failed` changes all refunds at the provider, also later ones, to `pending`, `succeeded` or `failed`.
@@ -22,6 +23,7 @@
 //! - `$leg1` is the id of the first booking that belongs to an order.
 //! - `$t1` is the id of the first ticket.
 //! - `$qr1` is the text of the first QR code, and `$forged1` the same text with another last character.
+//! - `$code1` is the code of the first sign-in link, `$link1` its name as a token, and `$cookie1` the first cookie.
 //! - `$claim` is a valid claim of membership, and `$endedclaim` an expired one.
 //! - `<meridian.yaml>` as the body is the catalogue file `deploy/config/meridian.yaml`. With a setting, as in
 //!   `<meridian.yaml, payment: required>`, every venue has that setting.
@@ -52,6 +54,7 @@ const SHOWN: &[&str] = &[
     "allow",
     "retry-after",
     "www-authenticate",
+    "set-cookie",
 ];
 
 /// Further headers that are compared in a 429.
@@ -62,6 +65,8 @@ pub(crate) async fn run(path: &Path) {
     let starts = |with: &str| text.lines().any(|line| line == with);
     let router = if starts("> empty") {
         TestRouter::empty(config())
+    } else if starts("> contact keys") {
+        TestRouter::with_contact_keys().await
     } else if starts("> new cluster") {
         TestRouter::with_orders(config()).await
     } else {
@@ -95,6 +100,9 @@ struct Names {
     legs: Vec<String>,
     tickets: Vec<String>,
     codes: Vec<String>,
+    link_codes: Vec<String>,
+    links: Vec<String>,
+    cookies: Vec<String>,
 }
 
 impl Names {
@@ -113,6 +121,11 @@ impl Names {
         if answer.status == 201 {
             note(&mut self.bookings, &json["id"]);
             note(&mut self.bookings, &json["secret"]);
+            note(&mut self.link_codes, &json["code"]);
+            note(&mut self.links, &json["token"]);
+            if let Some((cookie, _)) = answer.header("set-cookie").split_once(';') {
+                self.cookies.push(cookie.to_owned());
+            }
         }
         for leg in json["legs"].as_array().into_iter().flatten() {
             note(&mut self.legs, &leg["booking"]);
@@ -134,6 +147,9 @@ impl Names {
         let forged: Vec<String> = self.codes.iter().map(|code| forged(code)).collect();
         [
             ("$leg", &self.legs),
+            ("$code", &self.link_codes),
+            ("$link", &self.links),
+            ("$cookie", &self.cookies),
             ("$t", &self.tickets),
             ("$forged", &forged),
             ("$qr", &self.codes),
@@ -174,7 +190,7 @@ async fn perform(router: &TestRouter, request_text: &str, names: &Names) -> Answ
                     other => panic!("unknown fault: {other}"),
                 }),
                 ("version", number) => router.cluster.raise_version(number.parse().unwrap()),
-                ("empty", _) | ("new", "cluster") => {}
+                ("empty", _) | ("new", "cluster") | ("contact", "keys") => {}
                 ("payment", change) => change_payment(router, change),
                 ("refunds", state) => router.provider.set_refunds(match state {
                     "pending" => RefundState::Pending,

@@ -84,7 +84,7 @@ impl Limit {
     pub(super) fn key(&self, caller: &Caller) -> Key {
         match &caller.credential {
             Credential::Token { holder, .. } => Key::Token(holder.name.clone()),
-            Credential::None | Credential::Unknown => {
+            Credential::None | Credential::Unknown | Credential::NoSession(_) => {
                 let address = network_of(caller.address);
                 if self.requests_since_count.fetch_add(1, Ordering::Relaxed)
                     >= self.max_callers.load(Ordering::Relaxed) / 10
