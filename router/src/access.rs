@@ -4,7 +4,7 @@
 //! the venue in question, whether the command is recorded in the venue's audit log, and to which class of routes the
 //! operation belongs, because a quota may apply to one class only. [`Routes::route`] takes a rule with each route, and
 //! [`Pages::page`] with each page that is not in the OpenAPI document, so a route without a rule does not compile. Only
-//! `/` and the health checks have none: [`crate::api::app`] adds them separately. The middleware looks the rule up
+//! the health checks have none: [`crate::api::app`] adds them separately. The middleware looks the rule up
 //! before a handler runs (`auth::authorize`), and [`crate::api`] checks every command and query of the handler against
 //! it. `router/tests/http_api/access.rs` tries each route with each role.
 //!
@@ -73,17 +73,21 @@ pub enum RouteClass {
     Report,
     /// Administration of the cluster.
     Admin,
+    /// Web pages and their files. Only a quota that names this class applies, because the API calls of a page are
+    /// charged by themselves.
+    Page,
 }
 
 impl RouteClass {
     /// Every class.
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::Look,
         Self::Hold,
         Self::Change,
         Self::Admit,
         Self::Report,
         Self::Admin,
+        Self::Page,
     ];
 
     /// The class's name in settings and in labels of metrics, such as `look`.
@@ -96,6 +100,7 @@ impl RouteClass {
             Self::Admit => "admit",
             Self::Report => "report",
             Self::Admin => "admin",
+            Self::Page => "page",
         }
     }
 }
@@ -148,6 +153,7 @@ macro_rules! matrix {
 // needs to work offline. DRAWERS opens and closes cash drawers. CANCEL_VISITS cancels all bookings of a day or slot.
 // WEBHOOK is for payment providers, which sign their requests instead of sending a token. SEE_ATTENTION lists orders
 // that need a person. The other routes of orders use the rows of bookings: placing an order needs HOLD, for example.
+// FIND_ORDER finds lost tickets. PAGE is for the web pages, whose API calls are checked by their own rows.
 matrix! {
     //              V K C G R M O   scope    audit    class
     LIST_VENUES    [x x x x x x x]  Any      Nobody   Look;
@@ -164,7 +170,7 @@ matrix! {
     SEE_TICKET     [x x x x x x x]  Any      Nobody   Look;
     ADMIT          [- - x x - x x]  Venue    Staff    Admit;
     MERGE_SCANS    [- - x x - x x]  Venue    Staff    Admit;
-    ANNUL          [- - x - - x x]  Venue    Token    Admit;
+    ANNUL          [- - x x - x x]  Venue    Token    Admit;
     GATE_BUNDLE    [- - x x - x x]  Venue    Nobody   Admit;
     OCCUPANCY      [- - x x - x x]  Venue    Nobody   Admit;
     SEE_KEYS       [x x x x x x x]  Any      Nobody   Look;
@@ -179,6 +185,8 @@ matrix! {
     LIST_BOOKINGS  [- - x - - x x]  Venue    Nobody   Report;
     CANCEL_VISITS  [- - - - - x x]  Venue    Staff    Change;
     ERASE_CONTACT  [x x x - x x x]  Venue    Staff    Change;
+    SET_CONTACT    [x x x - x x x]  Venue    Staff    Change;
+    FIND_ORDER     [x x x - x x x]  Venue    Nobody   Change;
     WEBHOOK        [x x x x x x x]  Any      Nobody   Change;
     SEE_ATTENTION  [- - x - - x x]  Filtered Nobody   Report;
     SETTLE_REFUND  [- - x - - x x]  Venue    Staff    Change;
@@ -189,10 +197,13 @@ matrix! {
     CREATE_TOKEN   [- - - - - - x]  Network  Nobody   Admin;
     LIST_TOKENS    [- - - - - - x]  Network  Nobody   Admin;
     REVOKE_TOKEN   [- - - - - - x]  Network  Nobody   Admin;
+    SIGN_IN_LINK   [- - - - - x x]  Venue    Nobody   Admin;
+    SESSION        [x x x x x x x]  Any      Nobody   Change;
     SEE_LIMITS     [- - - - - - x]  Cluster  Nobody   Admin;
     SET_LIMITS     [- - - - - - x]  Cluster  Nobody   Admin;
     UPGRADE        [- - - - - - x]  Cluster  Nobody   Admin;
     ABOUT          [x x x x x x x]  Any      Nobody   Look;
+    PAGE           [x x x x x x x]  Any      Nobody   Page;
 }
 
 impl Rule {
@@ -316,6 +327,14 @@ impl Pages {
     {
         self.rules.add(Method::GET, path, rule);
         self.router = self.router.route(path, get(handler));
+        self
+    }
+
+    /// Adds the rules of the web pages. [`crate::web`] serves them without this router.
+    pub(crate) fn with_web_pages(mut self) -> Self {
+        for template in &rotunda_web::ROUTES {
+            self.rules.add(template.method.clone(), template.path, PAGE);
+        }
         self
     }
 

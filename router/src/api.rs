@@ -37,6 +37,7 @@ mod sale_route;
 mod scanned_code;
 mod search;
 mod service_days;
+mod session;
 mod slots;
 mod ticket_keys;
 mod tickets;
@@ -55,7 +56,6 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::{ConnectInfo, DefaultBodyLimit};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use rotunda_protocol::timer::TimerPool;
@@ -68,7 +68,7 @@ use crate::cors::{self, Cors};
 use crate::middleware::{RequestOrigin, Route};
 use crate::request_body::{BodyLimit, Incoming};
 use crate::server::RouterState;
-use crate::{access, admin_http, middleware};
+use crate::{access, admin_http, middleware, web};
 pub(crate) use call::header_value;
 pub use docs::problems_page;
 use error::{Code, Problem};
@@ -152,7 +152,7 @@ impl App {
     }
 
     /// Dispatches the request. The two routes of [`SaleRoute`], hold and confirm, bypass axum's router, which would
-    /// double their cost.
+    /// double their cost. So do the web pages.
     async fn route(self, origin: RequestOrigin, request: http::Request<impl Incoming>) -> Response {
         if let Some(sale) = SaleRoute::of(&request) {
             let Self { state, .. } = self;
@@ -165,7 +165,24 @@ impl App {
             })
             .await;
         }
-        let mut request = request.map(Body::new);
+        let request = request.map(Body::new);
+        match rotunda_web::Route::of(request.method(), request.uri().path()) {
+            // Boxed, so that the future of a hold is not as large as that of a page.
+            Some(page) => Box::pin(self.page(page, origin, request)).await,
+            None => self.route_api(origin, request).await,
+        }
+    }
+
+    async fn page(self, page: rotunda_web::Route, origin: RequestOrigin, request: http::Request<Body>) -> Response {
+        let state = self.state.clone();
+        middleware::observe_request(&state, Route::Page(page.template()), request, async |request| {
+            web::answer(self, &state, &page, origin, request).await.into_response()
+        })
+        .await
+    }
+
+    /// Dispatches a request with axum's router.
+    pub(crate) async fn route_api(self, origin: RequestOrigin, mut request: http::Request<Body>) -> Response {
         request.extensions_mut().insert(origin);
         let Ok(response) = self.routes.oneshot(request).await;
         response
@@ -201,6 +218,7 @@ fn documented_routes() -> Routes {
         .route(access::LIST_PRODUCTS, routes!(products::list_of_venue)) // GET /v1/venues/{venue}/products
         .route(access::LIST_PRODUCTS, routes!(products::list)) //  GET  /v1/products
         .route(access::SEE_SLOTS, routes!(availability::slots)) // GET  /v1/venues/{venue}/availability
+        .route(access::SEE_SLOTS, routes!(availability::days::days)) // GET  /v1/venues/{venue}/days
         .route(access::SEE_SLOTS, routes!(availability::stream::stream)) // GET /v1/venues/{venue}/availability/stream
         .route(access::SEE_EVENTS, routes!(events::list)) //       GET  /v1/events
         .route(access::SEE_AUDIT, routes!(audit::list)) //        GET  /v1/venues/{venue}/audit
@@ -214,11 +232,14 @@ fn documented_routes() -> Routes {
         .route(access::LIST_PRODUCTS, routes!(bundles::list)) // GET  /v1/bundles
         .route(access::HOLD, routes!(orders::place::place)) // POST /v1/orders
         .route(access::SEE_BOOKING, routes!(orders::get)) // GET  /v1/orders/{order}
+        .route(access::FIND_ORDER, routes!(orders::lookup::lookup)) // POST /v1/order-lookups
+        .route(access::EXTEND, routes!(orders::extend::extend)) // POST /v1/orders/{order}/extend
         .route(access::HOLD, routes!(orders::payments::begin)) // POST /v1/orders/{order}/payments
         .route(access::CONFIRM, routes!(orders::payments::confirm)) // POST /v1/orders/{order}/confirm
         .route(access::RELEASE, routes!(orders::release)) // POST /v1/orders/{order}/release
         .route(access::CANCEL, routes!(orders::cancel::cancel)) // POST /v1/orders/{order}/cancel
         .route(access::REBOOK, routes!(orders::rebook::rebook)) // POST /v1/orders/{order}/rebook
+        .route(access::SET_CONTACT, routes!(orders::contact::set)) // PUT  /v1/orders/{order}/contact
         .route(access::ERASE_CONTACT, routes!(orders::contact::erase)) // DELETE /v1/orders/{order}/contact
         .route(access::WEBHOOK, routes!(orders::payments::webhook)) // POST /v1/payment-webhooks/{provider}
         .route(access::SEE_ATTENTION, routes!(orders::attention::list)) // GET  /v1/admin/orders/attention
@@ -256,6 +277,10 @@ fn documented_routes() -> Routes {
         .route(access::CREATE_TOKEN, routes!(tokens::create)) //   POST /v1/admin/tokens
         .route(access::LIST_TOKENS, routes!(tokens::list)) //      GET  /v1/admin/tokens
         .route(access::REVOKE_TOKEN, routes!(tokens::revoke)) //   DELETE /v1/admin/tokens/{name}
+        .route(access::SIGN_IN_LINK, routes!(session::links::create)) // POST /v1/admin/venues/{venue}/sign-in-links
+        .route(access::SESSION, routes!(session::create)) //       POST /v1/session
+        .route(access::SESSION, routes!(session::get)) //          GET  /v1/session
+        .route(access::SESSION, routes!(session::delete)) //       DELETE /v1/session
         .route(access::SEE_LIMITS, routes!(limits::get)) //       GET  /v1/admin/limits
         .route(access::SET_LIMITS, routes!(limits::set)) //        PUT  /v1/admin/limits
         .route(access::SET_LIMITS, routes!(limits::reset)) //      DELETE /v1/admin/limits
@@ -273,7 +298,7 @@ pub fn openapi() -> String {
 /// Builds the service of the public port: routes, middleware, and the responses for unknown routes and methods.
 pub fn app(state: Arc<RouterState>) -> App {
     let (pages, document) = documented_routes().finish();
-    let (routes, rules) = docs::add_pages(pages, &document).finish(); // GET  /openapi.json, /docs
+    let (routes, rules) = docs::add_pages(pages, &document).with_web_pages().finish(); // GET  /openapi.json, /docs
     let routes = routes
         .fallback(async || {
             Problem::new(
@@ -291,9 +316,7 @@ pub fn app(state: Arc<RouterState>) -> App {
         .layer(DefaultBodyLimit::disable());
     // Load balancers check these routes every second, and need an answer from an overloaded router too. So the routes
     // in `open` skip the quotas and the limit of requests in flight.
-    let open = Router::new()
-        .route("/", get(docs::redirect_to_docs))
-        .merge(admin_http::health());
+    let open = admin_http::health();
     App {
         routes: middleware::wrap_routes(routes, rules.clone(), open, state.clone()),
         rules,

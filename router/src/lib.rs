@@ -1,4 +1,4 @@
-//! The public HTTP API of a Rotunda cluster.
+//! The public HTTP API of a Rotunda cluster. It also serves the web pages of `rotunda-web`.
 //!
 //! A request passes the [`middleware`], becomes a `booking::Command` or one or several `Query`s in [`api`], and goes
 //! through a [`backend::Backend`] to the node that leads its venue's shard. In production the backend is the cluster
@@ -40,3 +40,4 @@ mod shard_outages;
 pub mod ticket_key_cache;
 pub mod trace;
 mod venue_clock;
+mod web;

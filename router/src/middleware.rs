@@ -73,6 +73,8 @@ pub(crate) enum Route {
     SaleRoute(SaleRoute),
     /// The route that axum matched.
     Matched(MatchedPath),
+    /// A web page, by its path template. Pages bypass axum.
+    Page(&'static str),
     /// A CORS preflight request.
     Preflight,
     /// No route matches.
@@ -91,6 +93,7 @@ impl Route {
         match self {
             Self::SaleRoute(sale) => sale.route(),
             Self::Matched(path) => path.as_str(),
+            Self::Page(template) => template,
             Self::Preflight => "preflight",
             Self::Unmatched => "unmatched",
         }
@@ -98,7 +101,7 @@ impl Route {
 
     /// The route's path template, such as `/v1/venues/{venue}`, if a route matches.
     fn template(&self) -> Option<&str> {
-        matches!(self, Self::SaleRoute(_) | Self::Matched(_)).then(|| self.as_str())
+        matches!(self, Self::SaleRoute(_) | Self::Matched(_) | Self::Page(_)).then(|| self.as_str())
     }
 }
 

@@ -112,6 +112,8 @@ pub struct RouterState {
     pub(crate) overview: OnceLock<Weak<Overview>>,
     /// Availability of the venues that visitors are viewing.
     pub live: Arc<LiveAvailability>,
+    /// The web pages.
+    pub(crate) site: rotunda_web::Site,
     /// Source of the secrets in booking ids.
     pub random: Arc<dyn RandomSource>,
     /// Time limit of a request.
@@ -171,6 +173,7 @@ impl RouterState {
         Ok(Arc::new(Self {
             worker: OrderWorker::new(checkout::worker(Arc::clone(&backend), Arc::clone(&random), providers)),
             bundles: Bundles::default(),
+            site: crate::web::site(config),
             live,
             backend,
             tokens: Tokens::new(config)?,

@@ -51,8 +51,11 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-service",
             "rotunda-telemetry",
             "rotunda-tls",
+            "rotunda-web",
         ],
     ),
+    // Pages reach the cluster only through the HTTP API.
+    ("rotunda-web", &[]),
     ("rotunda-contacts", &["rotunda-booking"]),
     (
         "rotunda-payments",

@@ -36,6 +36,8 @@ const RULES: &[Rule] = &[
         // checksummed record, since they are rarely written and openraft may change their fields.
         allowed: &[
             "router/src/api",
+            // Pages are clients of the HTTP API.
+            "router/web/src",
             // Payment providers answer in JSON.
             "router/payments/src/stripe",
             "deploy/backup/src/manifest.rs",

@@ -120,6 +120,19 @@ pub fn check(settings: &[ProviderSetting]) -> Vec<(usize, SettingError)> {
 }
 
 impl ProviderSetting {
+    /// The origin of the pages where buyers pay, unless the account has a domain of its own for them.
+    #[must_use]
+    pub fn page_origin(&self) -> String {
+        let test_server = self
+            .api_url
+            .as_ref()
+            .and_then(|url| reqwest::Url::parse(url.trim()).ok());
+        let origin = test_server.map(|url| url.origin().ascii_serialization());
+        origin
+            .filter(|origin| origin != stripe::API_URL)
+            .unwrap_or_else(|| "https://checkout.stripe.com".to_owned())
+    }
+
     /// Validates the setting and reads its secrets, without any request.
     ///
     /// # Errors

@@ -38,6 +38,7 @@ use crate::access::{ABOUT, Pages};
         (name = "bookings", description = "Hold, buy, change and cancel places"),
         (name = "tickets", description = "Tickets of confirmed bookings, with their QR codes"),
         (name = "gates", description = "Admission at the gates; needs a token"),
+        (name = "sessions", description = "Signing staff in to browsers"),
         (name = "counter", description = "Cash drawers; needs a token"),
         (name = "reports", description = "Ledger and reports for managers; needs a token"),
         (name = "operator", description = "Administration; needs a token. `x-roles` of each route lists the roles that may use it"),
@@ -120,11 +121,6 @@ pub(crate) async fn problem(PathParams(text): PathParams<String>) -> Result<Resp
             "There is no such error code. GET /problems lists all codes.",
         )),
     }
-}
-
-/// Redirects `/`, for people who open the router's address in a browser.
-pub(crate) async fn redirect_to_docs() -> Redirect {
-    Redirect::temporary("/docs/")
 }
 
 /// The OpenAPI document of these routes, as JSON.

@@ -34,7 +34,7 @@ pub(crate) struct LimitBody {
     #[serde(default)]
     #[schema(example = "visitor")]
     role: Option<String>,
-    /// Class of routes: `look`, `hold`, `change`, `admit`, `report` or `admin`. Default: all routes.
+    /// Class of routes: `look`, `hold`, `change`, `admit`, `report`, `admin` or `page`. Default: all but `page`.
     #[serde(default)]
     #[schema(example = "hold")]
     routes: Option<String>,

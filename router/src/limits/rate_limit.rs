@@ -175,10 +175,11 @@ impl Limits {
 
     fn for_caller(&self, caller: &Caller, class: RouteClass) -> Option<&Limit> {
         if !caller.has_token() && caller.address.is_loopback() {
-            return self.loopback.as_deref();
+            return self.loopback.as_deref().filter(|_| class != RouteClass::Page);
         }
         match &self.by_role[caller.role() as usize][class as usize] {
             RoleQuota::Own(limit) => limit.as_deref(),
+            RoleQuota::General if class == RouteClass::Page => None,
             RoleQuota::General if caller.has_token() => self.token.as_deref(),
             RoleQuota::General => self.address.as_deref(),
         }

@@ -69,7 +69,8 @@ impl LimitSetting {
     }
 
     pub(super) fn applies_to(&self, role: Role, class: RouteClass) -> bool {
-        self.role.is_none_or(|own| own.0 == role) && self.routes.is_none_or(|own| own == class)
+        let is_for_class = self.routes.map_or(class != RouteClass::Page, |own| own == class);
+        self.role.is_none_or(|own| own.0 == role) && is_for_class
     }
 
     /// The name in response headers, such as `visitor-hold`.

@@ -1,0 +1,92 @@
+//! The languages of the shop, and the choice of one for a browser.
+
+use jiff::civil::Weekday;
+
+/// A language of the shop.
+#[derive(Debug)]
+pub(crate) struct Language {
+    /// Its position in [`LANGUAGES`].
+    pub(crate) index: usize,
+    /// The tag in addresses and in `lang` attributes.
+    pub(crate) tag: &'static str,
+    /// The language's name in itself.
+    pub(crate) name: &'static str,
+    /// The locale for dates and numbers.
+    pub(crate) locale: &'static str,
+    pub(crate) is_right_to_left: bool,
+    pub(crate) first_weekday: Weekday,
+    /// The texts, in Fluent's syntax.
+    pub(crate) texts: &'static str,
+}
+
+macro_rules! language {
+    ($index:literal, $tag:literal, $name:literal, $locale:literal, $direction:literal, $first:ident) => {
+        Language {
+            index: $index,
+            tag: $tag,
+            name: $name,
+            locale: $locale,
+            is_right_to_left: matches!($direction.as_bytes(), b"rtl"),
+            first_weekday: Weekday::$first,
+            texts: include_str!(concat!("../texts/", $tag, ".ftl")),
+        }
+    };
+}
+
+/// All languages. The first one is for browsers that accept none of them.
+pub(crate) static LANGUAGES: [Language; 7] = [
+    language!(0, "en", "English", "en-GB", "ltr", Monday),
+    language!(1, "de", "Deutsch", "de", "ltr", Monday),
+    language!(2, "es", "Español", "es", "ltr", Monday),
+    language!(3, "fr", "Français", "fr", "ltr", Monday),
+    language!(4, "pt", "Português", "pt-PT", "ltr", Monday),
+    language!(5, "ja", "日本語", "ja", "ltr", Sunday),
+    // Latin digits, as in number fields.
+    language!(6, "ar", "العربية", "ar-u-nu-latn", "rtl", Saturday),
+];
+
+impl Language {
+    /// The language of a BCP 47 tag such as `pt-BR`, if the shop has it.
+    pub(crate) fn of(tag: &str) -> Option<&'static Self> {
+        let primary = tag.split(['-', '_']).next()?.trim();
+        LANGUAGES.iter().find(|known| known.tag.eq_ignore_ascii_case(primary))
+    }
+
+    /// The language that an `Accept-Language` header prefers.
+    pub(crate) fn negotiate(accepted: &str) -> &'static Self {
+        let mut best = (&LANGUAGES[0], 0.0);
+        for entry in accepted.split(',') {
+            let (tag, weight) = entry.split_once(';').unwrap_or((entry, "q=1"));
+            let weight = weight.trim().strip_prefix("q=").and_then(|q| q.parse::<f32>().ok());
+            if let (Some(language), Some(weight)) = (Self::of(tag), weight)
+                && weight > best.1
+            {
+                best = (language, weight);
+            }
+        }
+        best.0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn browser_gets_the_language_that_it_prefers() {
+        for (accepted, tag) in [
+            ("pt-BR,pt;q=0.9,en;q=0.8", "pt"),
+            ("sv, de;q=0.5, FR-ch; q=0.7", "fr"),
+            ("ar;q=0, ja;q=0.1", "ja"),
+            ("sv, *;q=0.5", "en"),
+            ("", "en"),
+        ] {
+            assert_eq!(Language::negotiate(accepted).tag, tag, "{accepted}");
+        }
+    }
+
+    #[test]
+    fn index_of_a_language_is_its_position() {
+        assert!(LANGUAGES.iter().map(|language| language.index).eq(0..LANGUAGES.len()));
+    }
+}

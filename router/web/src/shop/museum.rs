@@ -1,0 +1,89 @@
+//! The page of a museum: its products, the passes that include it, its opening hours and its address.
+
+use maud::{Markup, html};
+
+use super::layout::{Frame, catalogue_text, network_link, venue_name};
+use super::offer::sale_begins;
+use super::visit::Visit;
+use super::{Outcome, home, opening, plate};
+use crate::model::{Product, Venue};
+use crate::response::Caching;
+use crate::texts::t;
+
+pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
+    let language = visit.language;
+    let venue = visit.venue(visit.route.parameter("venue")).await?;
+    let products = visit.products(&venue.id).await?;
+    let (later, on_sale): (Vec<_>, Vec<_>) = products
+        .iter()
+        .partition(|product| sale_begins(product, visit.now).is_some());
+
+    // The museum goes on selling while the shards of other museums are down, then without their passes.
+    let mut bundles = visit.bundles().await.unwrap_or_default();
+    bundles.retain(|bundle| bundle.venues.iter().any(|leg| leg.venue == venue.id));
+    let mut partners: Vec<Venue> = Vec::new();
+    for leg in bundles.iter().flat_map(|bundle| &bundle.venues) {
+        if leg.venue != venue.id && partners.iter().all(|known| known.id != leg.venue) {
+            partners.extend(visit.venue(&leg.venue).await.ok());
+        }
+    }
+    let venues: Vec<&Venue> = partners.iter().chain([&venue]).collect();
+
+    let main = html! {
+        section {
+            h1 { (venue_name(visit, &venue)) " " span { bdi { (venue.city) } } }
+            @if let Some(text) = &venue.description {
+                p.lead { (catalogue_text(language, text, venue.language.as_deref())) }
+            }
+        }
+        section {
+            h2 { (t!(language, "tickets")) }
+            ul.labels {
+                @for product in on_sale { (label(visit, &venue, product)) }
+                @for pass in bundles.iter().filter_map(|bundle| home::pass(visit, bundle, &venues)) { (pass) }
+                @for product in later { (label(visit, &venue, product)) }
+            }
+        }
+        section {
+            h2 { (t!(language, "opening-hours")) }
+            (opening::table(language, &venue))
+        }
+        @if let Some(address) = &venue.address {
+            section {
+                h2 { (t!(language, "address")) }
+                p { bdi { (address) } }
+            }
+        }
+    };
+    let name = language.list([&venue.name, &venue.city].map(|text| language.isolate(text)));
+    let frame = Frame {
+        others: venues,
+        plate: Some(plate::plate(&venue, "plate tall")),
+        bar: network_link(visit, &venue),
+        caching: Caching::Minute,
+        ..Frame::of(visit, &venue, t!(language, "title-tickets", name = name))
+    };
+    Ok(frame.render(visit, &main))
+}
+
+/// A product with the price of its first ticket type, which is the ordinary one in most catalogues.
+fn label(visit: &Visit<'_>, venue: &Venue, product: &Product) -> Markup {
+    let (language, tag) = (visit.language, product.language.as_deref());
+    let begins = sale_begins(product, visit.now).map(|at| language.day_and_time(venue.local(at).datetime()));
+    let price = product
+        .units
+        .first()
+        .map(|unit| language.price(unit.price.amount, venue.currency()));
+    html! {
+        li {
+            a.later[begins.is_some()] href={ (visit.museum_address(&venue.id)) "/" (product.id) } {
+                strong { (catalogue_text(language, &product.name, tag)) } " "
+                strong { (price.unwrap_or_default()) } " "
+                small {
+                    @if let Some(text) = &product.description { (catalogue_text(language, text, tag)) " " }
+                    @if let Some(when) = &begins { (t!(language, "on-sale-from", when = when)) }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! What a form sells: one product of a museum, or a pass with one product at each of several museums.
+
+use jiff::Timestamp;
+use maud::Markup;
+
+use super::layout::catalogue_text;
+use super::visit::{Fields, Visit};
+use crate::api::Failure;
+use crate::formats::Currency;
+use crate::language::Language;
+use crate::model::{Product, Unit, Venue};
+
+/// A product at its museum.
+pub(super) struct Stop {
+    pub(super) venue: Venue,
+    pub(super) product: Product,
+}
+
+impl Stop {
+    async fn load(visit: &Visit<'_>, venue: &str, product: &str) -> Result<Self, Failure> {
+        let venue = visit.venue(venue).await?;
+        let products = visit.products(&venue.id).await?;
+        let product = products.into_iter().find(|known| known.id == product);
+        let product = product.ok_or(Failure::NotFound)?;
+        Ok(Self { venue, product })
+    }
+}
+
+pub(super) struct Offer {
+    /// Id and name of the pass.
+    pub(super) pass: Option<(String, String)>,
+    /// At least one.
+    pub(super) stops: Vec<Stop>,
+    pub(super) units: Vec<Unit>,
+}
+
+impl Offer {
+    /// The offer that the path or the fields `bundle`, or `venue` and `product`, name.
+    pub(super) async fn load(visit: &Visit<'_>) -> Result<Self, Failure> {
+        let named = |name| match visit.route.parameter(name) {
+            "" => visit.field(name).unwrap_or_default(),
+            value => value,
+        };
+        match named("bundle") {
+            "" => Self::of_product(visit, named("venue"), named("product")).await,
+            bundle => Self::of_pass(visit, bundle).await,
+        }
+    }
+
+    pub(super) async fn of_product(visit: &Visit<'_>, venue: &str, product: &str) -> Result<Self, Failure> {
+        let stop = Stop::load(visit, venue, product).await?;
+        Ok(Self {
+            pass: None,
+            units: stop.product.units.clone(),
+            stops: vec![stop],
+        })
+    }
+
+    async fn of_pass(visit: &Visit<'_>, id: &str) -> Result<Self, Failure> {
+        let bundles = visit.bundles().await?;
+        let bundle = bundles.into_iter().find(|bundle| bundle.id == id);
+        let bundle = bundle.ok_or(Failure::NotFound)?;
+        let mut stops = Vec::new();
+        for leg in &bundle.venues {
+            stops.push(Stop::load(visit, &leg.venue, &leg.product).await?);
+        }
+        // A unit of a pass is described by its unit at the first museum.
+        let first = &stops.first().ok_or(Failure::NotFound)?.product;
+        let units = bundle.units.iter().filter_map(|unit| {
+            let own = first.units.iter().find(|own| unit.legs.first() == Some(&own.id))?;
+            let companions = bundle.units.iter().filter(|other| {
+                let at_first = other.legs.first();
+                at_first.is_some_and(|id| own.accompanied_by.contains(id))
+            });
+            // An order of a pass cannot carry a claim.
+            own.requires.is_none().then(|| Unit {
+                id: unit.id.clone(),
+                price: unit.price,
+                accompanied_by: companions.map(|other| other.id.clone()).collect(),
+                ..own.clone()
+            })
+        });
+        Ok(Self {
+            units: units.collect(),
+            pass: Some((bundle.id, bundle.name)),
+            stops,
+        })
+    }
+
+    /// The first museum. It gives the pages their looks, and the order its time to pay.
+    pub(super) fn home(&self) -> &Venue {
+        &self.stops[0].venue
+    }
+
+    pub(super) fn currency(&self) -> Currency<'_> {
+        self.home().currency()
+    }
+
+    pub(super) fn name(&self) -> &str {
+        self.pass.as_ref().map_or(&self.stops[0].product.name, |(_, name)| name)
+    }
+
+    pub(super) fn heading(&self, language: &Language) -> Markup {
+        let tag = self.stops[0]
+            .product
+            .language
+            .as_deref()
+            .filter(|_| self.pass.is_none());
+        catalogue_text(language, self.name(), tag)
+    }
+
+    /// The smallest and the largest number of tickets in one order.
+    pub(super) fn limits(&self) -> (u32, u32) {
+        let products = || self.stops.iter().map(|stop| &stop.product);
+        let min = products().map(|product| product.min_units_per_booking).max();
+        let max = products().map(|product| product.max_units_per_booking).min();
+        (min.unwrap_or(1).max(1), max.unwrap_or(1))
+    }
+
+    /// The fields that name this offer in a form.
+    pub(super) fn fields(&self) -> Fields {
+        let field = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+        match &self.pass {
+            Some((id, _)) => vec![field("bundle", id)],
+            None => vec![
+                field("venue", &self.home().id),
+                field("product", &self.stops[0].product.id),
+            ],
+        }
+    }
+
+    /// The path of this offer's form.
+    pub(super) fn path(&self, visit: &Visit<'_>) -> String {
+        match &self.pass {
+            Some((id, _)) => format!("/pass/{}/{id}", visit.language.tag),
+            None => format!("{}/{}", visit.museum_address(&self.home().id), self.stops[0].product.id),
+        }
+    }
+}
+
+/// When the sale of a product begins, if that is after `now`.
+pub(super) fn sale_begins(product: &Product, now: Timestamp) -> Option<Timestamp> {
+    product.on_sale.map(|at| at.0).filter(|at| *at > now)
+}

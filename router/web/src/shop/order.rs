@@ -1,0 +1,248 @@
+//! The page of an order, which has one address from the hold to the tickets, and what all pages of an order share.
+//!
+//! The id in the address is the right to the order: visitors have no cookie.
+
+pub(super) mod bill;
+pub(super) mod calendar_file;
+pub(super) mod cancel;
+pub(super) mod change;
+mod ended;
+pub(super) mod held;
+pub(super) mod lookup;
+pub(super) mod pay;
+mod tickets;
+
+use http::Method;
+use maud::Markup;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use super::layout::{Frame, catalogue_text, notice};
+use super::selection::{field_name, unit_field};
+use super::visit::{Fields, Visit, checked, with_query};
+use super::{Outcome, people};
+use crate::api::Failure;
+use crate::formats::Currency;
+use crate::language::Language;
+use crate::model::{Item, Moment, Order, OrderStatus, Product, Unit, Venue};
+use crate::response::Response;
+use crate::texts::t;
+
+/// The texts that the field `note` of an order's address may name. A form that was refused leads there.
+const NOTES: [&str; 7] = [
+    "note-cancel-refused",
+    "note-changed",
+    "note-no-more-time",
+    "note-no-provider",
+    "note-partly-cancelled",
+    "note-payment-refused",
+    "note-too-late",
+];
+
+pub(super) fn address(visit: &Visit<'_>, id: &str) -> String {
+    format!("/order/{}/{id}", visit.language.tag)
+}
+
+/// Leads to the order of this request's path, with one of [`NOTES`] or without.
+fn back_to_order(visit: &Visit<'_>, note: Option<&str>) -> Response {
+    let note: Vec<_> = note.into_iter().map(|note| ("note", note)).collect();
+    visit.go_to(&with_query(&address(visit, visit.route.parameter("order")), &note))
+}
+
+fn note(visit: &Visit<'_>) -> Option<Markup> {
+    let note = visit.field("note").filter(|note| NOTES.contains(note));
+    note.map(|note| notice(&t!(visit.language, note)))
+}
+
+fn api_path(visit: &Visit<'_>) -> Result<String, Failure> {
+    Ok(format!("/v1/orders/{}", checked(visit.route.parameter("order"))?))
+}
+
+async fn read(visit: &Visit<'_>) -> Result<Order, Failure> {
+    visit.api.get(&api_path(visit)?).await
+}
+
+/// Sends a command for the order of this request's path, under the form's key.
+async fn command<T: DeserializeOwned>(visit: &Visit<'_>, action: &str, body: &serde_json::Value) -> Result<T, Failure> {
+    let path = format!("{}/{action}", api_path(visit)?);
+    visit.api.send(Method::POST, &path, visit.key(), body).await
+}
+
+/// `Saturday 16 January, 11:15`; without the time for a day pass.
+pub(super) fn when(language: &Language, product: Option<&Product>, start: Moment) -> String {
+    match product.is_some_and(Product::is_day_pass) {
+        true => language.day(start.local.date()),
+        false => language.day_and_time(start.local),
+    }
+}
+
+pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
+    let mut order = read(visit).await?;
+    let mut is_payment_unknown = false;
+    // The buyer may have paid a moment ago. Confirming asks the provider, and can be repeated.
+    if order
+        .payments
+        .iter()
+        .any(|payment| matches!(&*payment.status, "open" | "authorised"))
+        && (order.status != OrderStatus::Done || order.exchange.is_some())
+    {
+        match command(visit, "confirm", &json!({})).await {
+            Ok(confirmed) => order = confirmed,
+            Err(Failure::Refused(refusal)) if refusal.code == "payment_required" => {}
+            Err(Failure::Refused(_)) => order = read(visit).await?,
+            Err(_) => is_payment_unknown = true,
+        }
+    }
+    let purchase = Purchase::of(visit, order).await?;
+    Ok(match purchase.order.status {
+        OrderStatus::Done => tickets::page(visit, &purchase, is_payment_unknown),
+        OrderStatus::Cancelled => ended::cancelled(visit, &purchase),
+        OrderStatus::Aborting | OrderStatus::Aborted => ended::over(visit, &purchase),
+        OrderStatus::Pinning | OrderStatus::Capturing | OrderStatus::Committed => pay::waiting(visit, &purchase),
+        _ if is_payment_unknown => pay::waiting(visit, &purchase),
+        OrderStatus::Open if purchase.order.expires_in > 0 => held::page(visit, &purchase, None),
+        OrderStatus::Open | OrderStatus::Lapsed => ended::over(visit, &purchase),
+    })
+}
+
+/// An order with the catalogues of its museums.
+struct Purchase {
+    order: Order,
+    /// For each leg of the order; at least one.
+    museums: Vec<(Venue, Vec<Product>)>,
+}
+
+/// The places of an order in one slot.
+struct Entry<'a> {
+    venue: &'a Venue,
+    /// `None` if the product is not in the catalogue any more.
+    product: Option<&'a Product>,
+    /// At least one.
+    items: Vec<&'a Item>,
+}
+
+impl Purchase {
+    async fn load(visit: &Visit<'_>) -> Result<Self, Failure> {
+        Self::of(visit, read(visit).await?).await
+    }
+
+    async fn of(visit: &Visit<'_>, order: Order) -> Result<Self, Failure> {
+        let mut museums = Vec::new();
+        for leg in &order.legs {
+            museums.push((visit.venue(&leg.venue).await?, visit.products(&leg.venue).await?));
+        }
+        if museums.is_empty() {
+            return Err(Failure::NotFound);
+        }
+        Ok(Self { order, museums })
+    }
+
+    fn home(&self) -> &Venue {
+        &self.museums[0].0
+    }
+
+    fn currency(&self) -> Currency<'_> {
+        self.home().currency()
+    }
+
+    fn frame(&self, visit: &Visit<'_>, title: impl Into<String>) -> Frame<'_> {
+        Frame::of(visit, self.home(), title)
+    }
+
+    /// The slots of the order. Cancelled places count only if the whole order is cancelled.
+    fn entries(&self) -> Vec<Entry<'_>> {
+        let mut entries: Vec<Entry<'_>> = Vec::new();
+        let is_cancelled = self.order.status == OrderStatus::Cancelled;
+        for (leg, (venue, products)) in self.order.legs.iter().zip(&self.museums) {
+            for item in leg.items.iter().filter(|item| is_cancelled || !item.cancelled) {
+                let is_same = |entry: &&mut Entry<'_>| entry.venue.id == venue.id && entry.slot() == item.slot;
+                match entries.iter_mut().find(is_same) {
+                    Some(entry) => entry.items.push(item),
+                    None => entries.push(Entry {
+                        venue,
+                        product: products.iter().find(|product| product.id == item.product),
+                        items: vec![item],
+                    }),
+                }
+            }
+        }
+        entries
+    }
+
+    /// The form that offers what this order has: its path, and the fields that name the offer and the choices. `None`
+    /// if the order was not made by such a form.
+    fn as_form(&self, visit: &Visit<'_>) -> Option<(String, Fields)> {
+        let (entries, language) = (self.entries(), visit.language.tag);
+        let field = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+        let slots = entries.iter().enumerate();
+        let mut fields: Fields = slots
+            .map(|(index, entry)| field(&field_name("slot", index), entry.slot()))
+            .collect();
+        let count = |unit: &str, count: u32| (unit_field(unit), count.to_string());
+        let path = match (&self.order.bundle, &entries[..]) {
+            (Some(bundle), _) => {
+                fields.push(field("bundle", bundle));
+                fields.extend(self.order.units.iter().map(|(unit, number)| count(unit, *number)));
+                format!("/pass/{language}/{bundle}")
+            }
+            (None, [entry]) => {
+                let (venue, product) = (&entry.venue.id, &entry.product?.id);
+                fields.extend([field("venue", venue), field("product", product)]);
+                fields.extend(entry.items.iter().map(|item| count(&item.unit, item.quantity)));
+                format!("/shop/{language}/{venue}/{product}")
+            }
+            _ => return None,
+        };
+        Some((path, fields))
+    }
+}
+
+impl Entry<'_> {
+    fn slot(&self) -> &str {
+        &self.items[0].slot
+    }
+
+    fn start(&self) -> Moment {
+        self.items[0].starts_at.0
+    }
+
+    fn when(&self, language: &Language) -> String {
+        when(language, self.product, self.start())
+    }
+
+    fn is_day_pass(&self) -> bool {
+        self.product.is_some_and(Product::is_day_pass)
+    }
+
+    fn product_name(&self) -> &str {
+        self.product.map_or(&self.items[0].product, |product| &product.name)
+    }
+
+    fn product_heading(&self, language: &Language) -> Markup {
+        let tag = self.product.and_then(|product| product.language.as_deref());
+        catalogue_text(language, self.product_name(), tag)
+    }
+
+    /// Passes a unit and all units of the product to `describe`. A unit that is not in the catalogue has only its id.
+    fn with_unit<T>(&self, id: &str, describe: impl FnOnce(&Unit, &[Unit]) -> T) -> T {
+        let all = self.product.map_or(&[][..], |product| &product.units);
+        let removed = Unit {
+            id: id.to_owned(),
+            ..Unit::default()
+        };
+        describe(all.iter().find(|unit| unit.id == id).unwrap_or(&removed), all)
+    }
+
+    fn unit_name(&self, language: &Language, id: &str) -> Markup {
+        self.with_unit(id, |unit, all| {
+            let (name, tag) = people::name(language, unit, all);
+            catalogue_text(language, &name, tag)
+        })
+    }
+
+    fn counted(&self, language: &Language, item: &Item) -> String {
+        self.with_unit(&item.unit, |unit, all| {
+            people::counted(language, unit, all, item.quantity)
+        })
+    }
+}

@@ -1,0 +1,90 @@
+//! What an order contains and what it costs.
+
+use maud::{Markup, html};
+
+use super::Purchase;
+use crate::formats::Currency;
+use crate::language::Language;
+use crate::shop::layout::venue_name;
+use crate::shop::visit::Visit;
+use crate::texts::t;
+
+/// A row for each text with its amount, and the total. `tax` is included in the total.
+pub(in crate::shop) fn table(
+    language: &Language,
+    currency: Currency<'_>,
+    rows: Vec<(String, i64)>,
+    total: i64,
+    tax: Option<i64>,
+) -> Markup {
+    let money = |amount| match amount {
+        0 => language.price(0, currency),
+        _ => language.money(amount, currency),
+    };
+    html! {
+        table.bill {
+            tbody { @for (text, amount) in rows { tr { th scope="row" { (text) } td { (money(amount)) } } } }
+            tfoot {
+                tr {
+                    th scope="row" {
+                        (t!(language, "total"))
+                        @if let Some(tax) = tax.filter(|tax| *tax > 0) {
+                            " " small { (t!(language, "with-tax", tax = money(tax))) }
+                        }
+                    }
+                    td { (money(total)) }
+                }
+            }
+        }
+    }
+}
+
+/// A heading for each slot of the order.
+pub(super) fn headings(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
+    html! {
+        @for entry in purchase.entries() {
+            h2 {
+                (entry.when(visit.language)) " "
+                span {
+                    @if purchase.museums.len() > 1 { (venue_name(visit, entry.venue)) }
+                    @else { (entry.product_heading(visit.language)) }
+                }
+            }
+        }
+    }
+}
+
+/// The slots and the bill of an order.
+pub(super) fn section(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
+    let (language, order) = (visit.language, &purchase.order);
+    let mut rows = Vec::new();
+    for entry in purchase.entries() {
+        for item in &entry.items {
+            let museum = (purchase.museums.len() > 1).then(|| language.isolate(&entry.venue.name));
+            let text = language.list([entry.counted(language, item)].into_iter().chain(museum));
+            rows.push((text, item.total.amount));
+        }
+    }
+    html! {
+        section {
+            (headings(visit, purchase))
+            (table(language, purchase.currency(), rows, order.total.amount, Some(order.tax.amount)))
+        }
+    }
+}
+
+/// A sentence for each refund of the order.
+pub(super) fn refunds(language: &Language, purchase: &Purchase) -> Markup {
+    html! {
+        @for refund in &purchase.order.refunds {
+            @let amount = language.money(refund.amount.amount, purchase.currency());
+            p {
+                @match refund.status.as_str() {
+                    "pending" => (t!(language, "refund-pending", amount = amount)),
+                    "failed" => (t!(language, "refund-failed", amount = amount)),
+                    _ => (t!(language, "refund-done", amount = amount)),
+                }
+            }
+        }
+    }
+}

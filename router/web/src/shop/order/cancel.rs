@@ -1,0 +1,59 @@
+//! Cancels a whole order, after a page that names the refund.
+
+use maud::html;
+use serde_json::json;
+
+use super::{Purchase, back_to_order, bill, command, read};
+use crate::api::Failure;
+use crate::model::{Order, OrderStatus};
+use crate::shop::Outcome;
+use crate::shop::layout::{hidden, send_status};
+use crate::shop::visit::{Visit, new_key};
+use crate::texts::t;
+
+pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
+    let language = visit.language;
+    let purchase = Purchase::load(visit).await?;
+    let Some(terms) = &purchase.order.refund_terms else {
+        return Ok(back_to_order(visit, None));
+    };
+    let amount = language.money(terms.amount.amount, purchase.currency());
+    let main = html! {
+        section {
+            h1 { (t!(language, "cancel-question")) " " span { bdi { (purchase.order.reference) } } }
+            p.lead { (t!(language, "cancel-why")) }
+        }
+        (bill::section(visit, &purchase))
+        form.pay method="post" action=(visit.path()) {
+            (hidden(&[("key", new_key())]))
+            button.main {
+                @if terms.amount.amount == 0 { (t!(language, "cancel-free")) }
+                @else { (t!(language, "cancel-with-refund", amount = amount)) }
+            }
+            (send_status(language))
+            p.row { a.button href=(super::address(visit, &purchase.order.id)) { (t!(language, "keep-tickets")) } }
+        }
+    };
+    Ok(purchase
+        .frame(visit, t!(language, "cancel-question"))
+        .render(visit, &main))
+}
+
+pub(in crate::shop) async fn cancel(visit: &Visit<'_>) -> Outcome {
+    let note = match command::<Order>(visit, "cancel", &json!({})).await {
+        Ok(order) if order.status == OrderStatus::Cancelled => None,
+        // Status 202: a museum has not answered yet, and the same request must be sent again.
+        Ok(_) => return Err(Failure::OutcomeUnknown),
+        Err(Failure::Refused(_)) => {
+            let order = read(visit).await?;
+            let is_partly_cancelled = order.legs.iter().flat_map(|leg| &leg.items).any(|item| item.cancelled);
+            Some(if is_partly_cancelled {
+                "note-partly-cancelled"
+            } else {
+                "note-cancel-refused"
+            })
+        }
+        Err(failure) => return Err(failure),
+    };
+    Ok(back_to_order(visit, note))
+}

@@ -1,0 +1,112 @@
+//! An order while its places are held: the countdown, more time, release, and the form that pays.
+
+use maud::html;
+use serde_json::json;
+
+use super::{Purchase, back_to_order, bill, command, note};
+use crate::api::Failure;
+use crate::model::{Order, OrderId};
+use crate::response::Response;
+use crate::shop::layout::{Frame, GAP, Mistake, around, hidden, notice, send_status, summary};
+use crate::shop::visit::{Visit, new_key, with_query};
+use crate::shop::{Outcome, plate};
+use crate::texts::t;
+
+/// `wrong_email` is an address that the API has refused.
+pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong_email: Option<&str>) -> Response {
+    let (language, order, home) = (visit.language, &purchase.order, purchase.home());
+    let address = super::address(visit, &order.id);
+    let seconds = order.expires_in;
+    let length = order.hold_seconds.max(seconds).max(1);
+    let until = order.expires_at.map(|at| language.time(at.0.local.time()));
+    let until = t!(
+        language,
+        "time-in",
+        time = until.unwrap_or_default(),
+        city = language.isolate(&home.city)
+    );
+    let entries = purchase.entries();
+    let places: u32 = entries
+        .iter()
+        .take(1)
+        .flat_map(|entry| &entry.items)
+        .map(|item| item.quantity)
+        .sum();
+    let key = || hidden(&[("key", new_key())]);
+    let main = html! {
+        @if wrong_email.is_some() {
+            (summary(language, &[Mistake::new(t!(language, "email-wrong"), "email")]))
+        } @else if let Some(note) = note(visit) {
+            (note)
+        } @else if order.payments.iter().any(|payment| payment.status != "requested") {
+            (notice(&t!(language, "not-paid-yet")))
+        }
+        section.until #hold data-address=(address) data-seconds=(seconds) data-length=(length)
+            data-strip=(t!(language, "strip", count = places, time = &*until)) data-continue=(t!(language, "continue")) {
+            h1 { (t!(language, "yours-for")) " " span.clock role="timer" { (format!("{}:{:02}", seconds / 60, seconds % 60)) } }
+            div.row {
+                form #extend method="post" action={ (address) "/extend" } {
+                    (key())
+                    button disabled[order.extensions_left == 0] { (t!(language, "more-time")) }
+                }
+                form #release method="post" action={ (address) "/release" } { button { (t!(language, "release")) } }
+            }
+            p.deadline.quiet { (t!(language, "held-until", time = &*until)) }
+            p.unseen #announcement role="status" data-five=(t!(language, "minutes-left", minutes = 5))
+                data-two=(t!(language, "minutes-left", minutes = 2)) data-one=(t!(language, "minutes-left", minutes = 1))
+                data-extended=(t!(language, "extended")) {}
+        }
+        (bill::section(visit, purchase))
+        form.pay method="post" action={ (address) "/pay" } {
+            (key())
+            @if visit.settings.stores_contacts {
+                p.field {
+                    label for="email" { (t!(language, "email")) }
+                    input #email name="email" type="email" autocomplete="email" dir="ltr" maxlength="254"
+                        required[!order.has_contact] value=[wrong_email] aria-invalid=[wrong_email.map(|_| "true")]
+                        aria-describedby="email-hint";
+                    span.quiet #email-hint { (t!(language, if order.has_contact { "email-stored" } else { "email-why" })) }
+                }
+            }
+            button.main {
+                @if order.total.amount == 0 { (t!(language, "confirm")) }
+                @else { (t!(language, "pay", amount = language.money(order.total.amount, purchase.currency()))) }
+            }
+            (send_status(language))
+            @if let Some(terms) = &home.links.terms {
+                p.quiet {
+                    (around(&t!(language, "terms-apply", terms = GAP), &html! { a href=(terms) { (t!(language, "terms-link")) } }))
+                }
+            }
+        }
+    };
+    let frame = Frame {
+        plate: Some(plate::ebbing_plate(home, 100 - seconds.saturating_mul(100) / length)),
+        script: "countdown.js",
+        ..purchase.frame(visit, t!(language, "title-held"))
+    };
+    frame.render(visit, &main)
+}
+
+pub(in crate::shop) async fn extend(visit: &Visit<'_>) -> Outcome {
+    let note = match command(visit, "extend", &json!({})).await {
+        Err(Failure::Refused(refusal)) if refusal.code == "extend_limit" => Some("note-no-more-time"),
+        // After any other refusal the order's page shows what has become of the order.
+        Ok(OrderId { .. }) | Err(Failure::Refused(_)) => None,
+        Err(failure) => return Err(failure),
+    };
+    Ok(back_to_order(visit, note))
+}
+
+/// Releases the places, and leads to the form with the same choices.
+pub(in crate::shop) async fn release(visit: &Visit<'_>) -> Outcome {
+    let order: Order = match command(visit, "release", &json!({})).await {
+        Err(Failure::Refused(_)) => return Ok(back_to_order(visit, None)),
+        released => released?,
+    };
+    let purchase = Purchase::of(visit, order).await?;
+    Ok(visit.go_to(&match purchase.as_form(visit) {
+        Some((path, fields)) => with_query(&path, &fields),
+        None => visit.museum_address(&purchase.home().id),
+    }))
+}

@@ -1,0 +1,122 @@
+//! Sends the buyer to the payment provider, and shows the page for a payment whose outcome is not known yet.
+
+use http::header::REFRESH;
+use http::{Method, StatusCode};
+use maud::html;
+use serde_json::json;
+
+use super::{Purchase, api_path, back_to_order, bill, command, held, read};
+use crate::api::Failure;
+use crate::model::{Order, OrderId, OrderStatus, Payment};
+use crate::response::{Response, ResponseExt as _};
+use crate::shop::layout::Frame;
+use crate::shop::visit::Visit;
+use crate::shop::{Outcome, plate};
+use crate::texts::t;
+
+/// How often a page that waits for the bank loads again. Each time costs a request to the provider.
+pub(super) const POLL_SECONDS: &str = "3";
+
+pub(in crate::shop) async fn pay(visit: &Visit<'_>) -> Outcome {
+    let order = read(visit).await?;
+    if order.status == OrderStatus::Open && visit.settings.stores_contacts {
+        let email = visit.field("email").unwrap_or_default();
+        if (!email.is_empty() || !order.has_contact) && !store_contact(visit, email).await? {
+            let page = held::page(visit, &Purchase::of(visit, order).await?, Some(email));
+            return Ok(page.with_status(StatusCode::UNPROCESSABLE_ENTITY));
+        }
+    }
+    if order.status == OrderStatus::Open && order.total.amount == 0 {
+        return match command(visit, "confirm", &json!({})).await {
+            Ok(OrderId { .. }) | Err(Failure::Refused(_)) => Ok(back_to_order(visit, None)),
+            Err(failure) => Err(failure),
+        };
+    }
+    begin(visit, &order).await
+}
+
+/// Returns false if the text is no e-mail address.
+async fn store_contact(visit: &Visit<'_>, email: &str) -> Result<bool, Failure> {
+    let (path, contact) = (
+        api_path(visit)? + "/contact",
+        json!({ "email": email, "language": visit.language.tag }),
+    );
+    match visit.api.send(Method::PUT, &path, None, &contact).await {
+        Ok(OrderId { .. }) => Ok(true),
+        Err(Failure::Refused(refusal)) => Ok(refusal.pointer() != "/email"),
+        Err(failure) => Err(failure),
+    }
+}
+
+/// Leads to the provider's page for what the order or its exchange costs, or to the order if nothing is due.
+pub(super) async fn begin(visit: &Visit<'_>, order: &Order) -> Outcome {
+    let is_exchange_due = order
+        .exchange
+        .as_ref()
+        .is_some_and(|exchange| exchange.status == "unpaid");
+    if order.status != OrderStatus::Open && !is_exchange_due {
+        return Ok(back_to_order(visit, None));
+    }
+    // A buyer who has come back without paying gets the same payment, so that two tabs cannot both pay.
+    if let Some(page) = order
+        .payments
+        .iter()
+        .rev()
+        .find_map(|payment| payment.redirect_url.as_deref())
+    {
+        return Ok(to_provider(visit, page));
+    }
+    // The provider stores this address, so it has a short-lived code instead of the order's id.
+    let return_url = format!("{}/order/{}/return/{{return_code}}", visit.origin(), visit.language.tag);
+    let provider = visit.settings.payment_provider.as_deref();
+    let note = match command(
+        visit,
+        "payments",
+        &json!({ "return_url": return_url, "provider": provider }),
+    )
+    .await
+    {
+        Ok(Payment {
+            redirect_url: Some(page),
+            ..
+        }) => return Ok(to_provider(visit, &page)),
+        Ok(_) => Some("note-payment-refused"),
+        Err(Failure::Refused(refusal)) => match refusal.code.as_str() {
+            "no_payment_provider" => Some("note-no-provider"),
+            "hold_expired" => None,
+            _ => Some("note-payment-refused"),
+        },
+        Err(failure) => return Err(failure),
+    };
+    Ok(back_to_order(visit, note))
+}
+
+/// A form may lead only to the origins in its page's policy. A provider's page elsewhere, such as under a museum's own
+/// domain, is reached through a page of ours.
+fn to_provider(visit: &Visit<'_>, page: &str) -> Response {
+    if visit.settings.payment_origin.as_deref() == Some(plate::origin_of(page)) {
+        return visit.go_to(page);
+    }
+    let text = t!(visit.language, "to-payment");
+    let main = html! { section { h1 { (text) } a.button.main href=(page) { (t!(visit.language, "continue")) } } };
+    let response = Frame::plain(visit, &*text).render(visit, &main);
+    response.with(REFRESH, &format!("0; url={page}"))
+}
+
+pub(super) fn waiting(visit: &Visit<'_>, purchase: &Purchase) -> Response {
+    let language = visit.language;
+    let is_free = purchase.order.payments.is_empty();
+    let heading = t!(language, if is_free { "issuing" } else { "asking-bank" });
+    let main = html! {
+        section data-hold-ended {
+            h1 { (heading) @if !is_free { " " span { (t!(language, "do-not-pay-again")) } } }
+            p.lead { (t!(language, "page-updates")) }
+            p.row { a.button href=(visit.path()) { (t!(language, "look-again")) } }
+        }
+        (bill::section(visit, purchase))
+    };
+    purchase
+        .frame(visit, heading)
+        .render(visit, &main)
+        .with(REFRESH, POLL_SECONDS)
+}

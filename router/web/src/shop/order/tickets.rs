@@ -1,0 +1,216 @@
+//! The page of a paid order: a QR code for each ticket, the way to the museum, and the links to change or cancel.
+
+use std::fmt::Write as _;
+
+use http::HeaderName;
+use http::header::REFRESH;
+use maud::{Markup, html};
+use qrcode::{Color, EcLevel, QrCode};
+
+use super::pay::POLL_SECONDS;
+use super::{Entry, Purchase, bill, note};
+use crate::language::Language;
+use crate::model::Ticket;
+use crate::response::{Response, ResponseExt as _};
+use crate::shop::layout::{Frame, hidden, network_link, send_status, venue_name};
+use crate::shop::plate;
+use crate::shop::visit::{Visit, new_key};
+use crate::texts::t;
+
+/// Tickets of one slot on one page. A code takes about a millisecond to draw, and an order can have thousands.
+const PAGE_SIZE: usize = 30;
+
+/// Width of the white border of a code in modules, as the standard requires.
+const QUIET_ZONE: usize = 4;
+
+/// Tells the service worker to keep this page for visits without a network.
+const KEEP: HeaderName = HeaderName::from_static("rotunda-keep");
+
+pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, is_payment_unknown: bool) -> Response {
+    let (language, order) = (visit.language, &purchase.order);
+    let address = super::address(visit, &order.id);
+    let entries = purchase.entries();
+    let exchange = order.exchange.as_ref().map(|exchange| exchange.status.as_str());
+    let is_exchanging = is_payment_unknown || matches!(exchange, Some("requested" | "paid"));
+    let actions = html! {
+        p.row {
+            a.button href={ (address) "/visit.ics" } { (t!(language, "add-to-calendar")) }
+            button #print type="button" hidden { (t!(language, "print")) }
+        }
+    };
+    let main = html! {
+        @if let Some(note) = note(visit) { (note) }
+        (exchange_notice(visit, purchase, is_exchanging))
+        @if let [entry] = &entries[..] {
+            section {
+                h1 { (short_when(language, entry)) " " span { (venue_name(visit, entry.venue)) } }
+                (codes(visit, purchase, entry))
+                (actions)
+            }
+        } @else {
+            h1 { (t!(language, "your-tickets")) " " span { (t!(language, "museum-count", count = purchase.museums.len())) } }
+            @for entry in &entries {
+                section {
+                    h2 { (entry.when(language)) " " span { (venue_name(visit, entry.venue)) } }
+                    (codes(visit, purchase, entry))
+                }
+            }
+            (actions)
+        }
+        section {
+            h2 { (t!(language, "what-next")) }
+            ol.next {
+                @for entry in &entries { li { (directions(language, entry)) } }
+                li { (t!(language, "show-codes")) }
+                li { (t!(language, if order.has_contact { "keep-page-or-find" } else { "keep-page" })) }
+            }
+        }
+        section.plans {
+            h2 { (t!(language, "change-of-plan")) }
+            (bill::refunds(language, purchase))
+            @match &order.refund_terms {
+                Some(terms) => {
+                    @let until = language.day_and_time(terms.until.0.local);
+                    @let amount = language.money(terms.amount.amount, purchase.currency());
+                    p {
+                        @if terms.amount.amount == 0 { (t!(language, "terms-of-change-free", until = until)) }
+                        @else { (t!(language, "terms-of-change", until = until, amount = amount)) }
+                    }
+                    p.row {
+                        a.button href={ (address) "/change" } { (t!(language, "change")) }
+                        a.button href={ (address) "/cancel" } { (t!(language, "cancel")) }
+                    }
+                }
+                None => p { (t!(language, "note-too-late")) },
+            }
+        }
+    };
+    let when = entries.first().map(|entry| entry.when(language)).unwrap_or_default();
+    let frame = Frame {
+        others: purchase.museums.iter().map(|(venue, _)| venue).collect(),
+        plate: Some(plate::plate(purchase.home(), "plate aside")),
+        bar: html! {
+            (network_link(visit, purchase.home())) " "
+            span.reference { (t!(language, "booking")) " " bdi #reference { (order.reference) } }
+        },
+        script: "tickets.js",
+        ..purchase.frame(visit, t!(language, "title-own-tickets", when = when))
+    };
+    match is_exchanging {
+        true => frame.render(visit, &main).with(REFRESH, POLL_SECONDS),
+        false => frame.render(visit, &main).with(KEEP, "1"),
+    }
+}
+
+/// Says that a change is under way, waits for its payment, or has failed. The page shows the old tickets meanwhile.
+fn exchange_notice(visit: &Visit<'_>, purchase: &Purchase, is_exchanging: bool) -> Markup {
+    let language = visit.language;
+    html! {
+        @if let Some(exchange) = &purchase.order.exchange {
+            section.mistakes {
+                @if is_exchanging {
+                    p.lead { (t!(language, "exchange-running")) }
+                } @else if exchange.status == "unpaid" {
+                    p.lead { (t!(language, "exchange-unpaid", until = language.day_and_time(exchange.expires_at.0.local))) }
+                    form.pay method="post" action={ (super::address(visit, &purchase.order.id)) "/pay" } {
+                        (hidden(&[("key", new_key())]))
+                        button.main { (t!(language, "pay", amount = language.money(exchange.due.amount, purchase.currency()))) }
+                        (send_status(language))
+                    }
+                } @else {
+                    p { (t!(language, "exchange-failed")) }
+                }
+            }
+        }
+    }
+}
+
+/// Day and time, short enough for one line of a phone's main heading.
+fn short_when(language: &Language, entry: &Entry<'_>) -> String {
+    match entry.is_day_pass() {
+        true => entry.when(language),
+        false => language.short_day_and_time(entry.start().local),
+    }
+}
+
+fn directions(language: &Language, entry: &Entry<'_>) -> String {
+    let venue = entry.venue;
+    let place = [Some(&venue.name), venue.address.as_ref()].into_iter().flatten();
+    let place = language.list(place.map(|text| language.isolate(text)));
+    let (day, time) = (
+        language.day(entry.start().local.date()),
+        language.time(entry.start().local.time()),
+    );
+    match entry.is_day_pass() {
+        true => t!(language, "come-on-day", place = place, day = day),
+        false => t!(language, "come-at-time", place = place, day = day, time = time),
+    }
+    .into_owned()
+}
+
+/// The tickets of one slot. The field `page` selects further ones of a large group.
+fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
+    let language = visit.language;
+    let is_ours =
+        |ticket: &&Ticket| ticket.venue == entry.venue.id && ticket.slot == entry.slot() && ticket.status != "void";
+    let tickets: Vec<&Ticket> = purchase.order.tickets.iter().filter(is_ours).collect();
+    let (count, pages) = (tickets.len(), tickets.len().div_ceil(PAGE_SIZE).max(1));
+    let page = visit
+        .field("page")
+        .and_then(|page| page.parse().ok())
+        .unwrap_or(1_usize)
+        .clamp(1, pages);
+    let shown = (1_usize..).zip(tickets).skip((page - 1) * PAGE_SIZE).take(PAGE_SIZE);
+    html! {
+        ul.tickets tabindex="0" aria-label=(t!(language, "tickets")) {
+            @for (number, ticket) in shown {
+                li.ticket {
+                    (plate::band(entry.venue))
+                    @match ticket.qr.as_deref().and_then(|text| QrCode::with_error_correction_level(text, EcLevel::M).ok()) {
+                        Some(code) => (drawing(&code, &t!(language, "code-of", number = number))),
+                        None => p.no-code { (t!(language, "no-code")) },
+                    }
+                    p {
+                        strong { (entry.unit_name(language, &ticket.unit)) } " "
+                        @if ticket.status == "used" { span { (t!(language, "used")) } " " }
+                        span { (t!(language, "number-of", number = number, count = count)) }
+                    }
+                    p.printed { (entry.when(language)) " " bdi { (purchase.order.reference) } }
+                }
+            }
+        }
+        @if pages > 1 {
+            p.row {
+                @for other in 1..=pages {
+                    a.button href={ "?page=" (other) } aria-current=[(other == page).then_some("page")] {
+                        ((other - 1) * PAGE_SIZE + 1) "–" ((other * PAGE_SIZE).min(count))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// A code as one line for each row of modules. Relative moves repeat often, so they compress well.
+fn drawing(code: &QrCode, label: &str) -> Markup {
+    let (width, colours) = (code.width(), code.to_colors());
+    let mut path = String::new();
+    for (y, row) in colours.chunks(width).enumerate() {
+        let _ = write!(path, "M0 {y}.5");
+        for run in row.chunk_by(PartialEq::eq) {
+            let _ = match run[0] {
+                Color::Dark => write!(path, "h{}", run.len()),
+                Color::Light => write!(path, "m{} 0", run.len()),
+            };
+        }
+    }
+    let side = width + 2 * QUIET_ZONE;
+    html! {
+        svg.code viewBox={ "-" (QUIET_ZONE) " -" (QUIET_ZONE) " " (side) " " (side) } shape-rendering="crispEdges"
+            role="img" aria-label=(label) {
+            // Its own white, because forced colours and printers drop backgrounds.
+            rect x={ "-" (QUIET_ZONE) } y={ "-" (QUIET_ZONE) } width=(side) height=(side) fill="#fff" {}
+            path stroke="#000" d=(path) {}
+        }
+    }
+}

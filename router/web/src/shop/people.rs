@@ -1,0 +1,140 @@
+//! The names of ticket types in the visitor's language, and the part of a form that asks for their numbers.
+
+use maud::{Markup, html};
+
+use super::layout::catalogue_text;
+use super::offer::Offer;
+use super::selection::{Selection, unit_field};
+use crate::language::Language;
+use crate::model::Unit;
+use crate::texts::t;
+
+/// A number of each plural category of the shop's languages. `form.js` has the same list.
+const PLURAL_SAMPLES: [u32; 5] = [1, 2, 3, 11, 100];
+
+/// Whether few visitors need this unit, so that the form folds it away.
+pub(super) fn is_special(unit: &Unit) -> bool {
+    unit.requires.is_some() || (unit.kind == "OTHER" && unit.price.amount == 0)
+}
+
+/// The shop's own word for a unit, such as `adult`. It applies if the catalogue has no name for the unit, or only that
+/// word in English. `all` are the units of the same product, because two of them must not get the same word.
+fn own_word(language: &Language, unit: &Unit, all: &[Unit]) -> Option<String> {
+    let is_only_of_its_type = all.iter().filter(|other| other.kind == unit.kind).count() == 1;
+    let words = [
+        Some(unit.id.clone()),
+        is_only_of_its_type.then(|| unit.kind.to_ascii_lowercase()),
+    ];
+    let word = words
+        .into_iter()
+        .flatten()
+        .find(|word| language.has_text(&format!("unit-{word}")))?;
+    let is_same = |name: &String| name.eq_ignore_ascii_case(&word) || *name == t!(language, &format!("unit-{word}"));
+    unit.name.as_ref().is_none_or(is_same).then_some(word)
+}
+
+/// The name of a unit, with its language if the name is from the catalogue.
+pub(super) fn name<'a>(language: &Language, unit: &'a Unit, all: &[Unit]) -> (String, Option<&'a str>) {
+    match (own_word(language, unit, all), &unit.name) {
+        (Some(word), _) => (t!(language, &format!("unit-{word}")).into_owned(), None),
+        (None, Some(name)) => (name.clone(), unit.language.as_deref()),
+        (None, None) => {
+            let mut words = unit.id.replace('-', " ");
+            words.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+            (words, None)
+        }
+    }
+}
+
+/// `2 adults`, or `2 × Night owl` with a name of the catalogue.
+pub(super) fn counted(language: &Language, unit: &Unit, all: &[Unit], count: u32) -> String {
+    match own_word(language, unit, all) {
+        Some(word) => t!(language, &format!("count-{word}"), count = count),
+        None => {
+            let name = language.isolate(&name(language, unit, all).0);
+            t!(language, "named-count", count = count, name = name)
+        }
+    }
+    .into_owned()
+}
+
+/// `2 adults, 1 child`, in the element that `form.js` keeps up to date.
+pub(super) fn answer(language: &Language, offer: &Offer, selection: &Selection) -> Markup {
+    let tickets = selection.tickets(offer);
+    let text = language.list(tickets.map(|(unit, count)| counted(language, unit, &offer.units, count)));
+    let nobody = t!(language, "nobody");
+    html! {
+        span #party data-separator=(t!(language, "list-separator")) data-nobody=(nobody) aria-live="polite" {
+            @if text.is_empty() { (nobody) } @else { (text) }
+        }
+    }
+}
+
+/// A number field for each unit.
+pub(super) fn fields(language: &Language, offer: &Offer, selection: &Selection) -> Markup {
+    let rows = offer.units.iter().zip(&selection.party);
+    let (special, ordinary): (Vec<_>, Vec<_>) = rows.partition(|(unit, _)| is_special(unit));
+    let list = |rows: &[(&Unit, &Option<u32>)]| {
+        html! { ul.people { @for (unit, count) in rows { (row(language, offer, unit, **count)) } } }
+    };
+    let is_open = ordinary.is_empty() || special.iter().any(|(_, count)| **count != Some(0));
+    html! {
+        @if !ordinary.is_empty() { (list(&ordinary)) }
+        @if !special.is_empty() {
+            details open[is_open] {
+                summary { (t!(language, "more-units")) }
+                (list(&special))
+                @if special.iter().any(|(unit, _)| unit.requires.is_some()) {
+                    p.field {
+                        label for="claim" { (t!(language, "claim")) }
+                        input #claim name="claim" dir="ltr" maxlength="1000" autocomplete="off" autocapitalize="off"
+                            spellcheck="false" value=[&selection.claim];
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn row(language: &Language, offer: &Offer, unit: &Unit, count: Option<u32>) -> Markup {
+    let (field, (name, tag)) = (unit_field(&unit.id), name(language, unit, &offer.units));
+    let max = unit.max_quantity.unwrap_or(u32::MAX).min(offer.limits().1);
+    let samples = PLURAL_SAMPLES.map(|count| counted(language, unit, &offer.units, count));
+    let isolated = language.isolate(&name);
+    html! {
+        li {
+            label for=(field) {
+                b { (catalogue_text(language, &name, tag)) } " "
+                span.quiet { (conditions(language, offer, unit)) }
+            }
+            span.step {
+                button type="button" data-step="-1" aria-label=(t!(language, "fewer", unit = &isolated)) { "−" }
+                input id=(field) name=(field) type="number" inputmode="numeric" min="0" max=(max) value=[count]
+                    data-price=(unit.price.amount) data-counts=(samples.join("\t"));
+                button type="button" data-step="1" aria-label=(t!(language, "more", unit = &isolated)) { "+" }
+            }
+        }
+    }
+}
+
+/// `13 to 17 years, €7`. The catalogue's description replaces the ages.
+fn conditions(language: &Language, offer: &Offer, unit: &Unit) -> Markup {
+    let ages = match (unit.min_age, unit.max_age) {
+        _ if unit.description.is_some() => None,
+        (Some(min), Some(max)) => Some(t!(language, "ages", min = min, max = max)),
+        (Some(min), None) if unit.kind != "ADULT" => Some(t!(language, "ages-from", min = min)),
+        (None, Some(max)) => Some(t!(language, "ages-up-to", max = max)),
+        _ => None,
+    };
+    let persons = (unit.pax > 1).then(|| t!(language, "persons", count = unit.pax));
+    let proof = unit.id_required.then(|| t!(language, "with-proof"));
+    let facts = [ages, persons, proof].into_iter().flatten().map(Into::into);
+    let facts = language.list(facts.chain([language.price(unit.price.amount, offer.currency())]));
+    html! {
+        @if let Some(text) = &unit.description {
+            (catalogue_text(language, text.trim_end_matches(['.', '。']), unit.language.as_deref()))
+            (t!(language, "list-separator"))
+        }
+        (facts)
+    }
+}

@@ -1,0 +1,456 @@
+# The shop's texts in Arabic, with the same ids and variables as en.ftl.
+
+## Formats
+
+list-separator = {"، "}
+day-and-time = { $day }، { $time }
+money-with-symbol = {"\u200F"}{ $amount }{"\u00A0\u2066"}{ $symbol }{"\u2069"}
+money-with-code =
+    { $code ->
+        [AED] {"\u200F"}{ $amount }{"\u00A0"}د.إ.
+        [BHD] {"\u200F"}{ $amount }{"\u00A0"}د.ب.
+        [DZD] {"\u200F"}{ $amount }{"\u00A0"}د.ج.
+        [EGP] {"\u200F"}{ $amount }{"\u00A0"}ج.م.
+        [IQD] {"\u200F"}{ $amount }{"\u00A0"}د.ع.
+        [JOD] {"\u200F"}{ $amount }{"\u00A0"}د.أ.
+        [KWD] {"\u200F"}{ $amount }{"\u00A0"}د.ك.
+        [LBP] {"\u200F"}{ $amount }{"\u00A0"}ل.ل.
+        [LYD] {"\u200F"}{ $amount }{"\u00A0"}د.ل.
+        [MAD] {"\u200F"}{ $amount }{"\u00A0"}د.م.
+        [OMR] {"\u200F"}{ $amount }{"\u00A0"}ر.ع.
+        [QAR] {"\u200F"}{ $amount }{"\u00A0"}ر.ق.
+        [SAR] {"\u200F"}{ $amount }{"\u00A0"}ر.س.
+        [TND] {"\u200F"}{ $amount }{"\u00A0"}د.ت.
+       *[other] {"\u200F"}{ $amount }{"\u00A0\u2066"}{ $code }{"\u2069"}
+    }
+free = مجانًا
+weekday-letters = ن ث ر خ ج س ح
+
+## Every page
+
+skip = انتقل إلى المحتوى
+shop = المتجر
+all-museums = جميع المتاحف
+terms = الشروط
+privacy = الخصوصية
+imprint = معلومات قانونية
+continue = متابعة
+mistakes = يُرجى مراجعة ما يلي
+
+## The list of museums
+
+museums = المتاحف
+title-tickets = { $name }: التذاكر
+choose-one-of =
+    { $count ->
+        [1] التذاكر
+       *[other] اختر متحفًا من أصل { $count }
+    }
+choose-museum = اختر متحفًا
+no-museums = لم يُعثر على أي متحف
+search-label = الاسم أو المدينة
+search = بحث
+more-museums = المزيد من المتاحف
+passes = عدة متاحف بتذكرة واحدة
+open-until = مفتوح حتى { $time }
+open-now = مفتوح
+always-open = مفتوح دائمًا
+opens-at = يفتح الساعة { $time }
+opens-on = يفتح يوم { $day }
+closed-now = مغلق
+
+## A museum
+
+tickets = التذاكر
+opening-hours = ساعات العمل
+address = العنوان
+weekday-range = من { $first } إلى { $last }
+closed-all-day = مغلق
+all-day = طوال اليوم
+on-sale-from = يبدأ البيع يوم { $when }.
+not-on-sale = لم يبدأ البيع بعد
+sale-begins = يبدأ البيع يوم { $when } بتوقيت { $city }.
+sale-reloads = ستعرض هذه الصفحة التذاكر تلقائيًا حينها.
+
+## Day, people and time
+
+title-form = { $name }: اليوم والزوار والوقت
+day = اليوم
+day-at = اليوم: { $museum }
+choose-day = اختر يومًا
+museum-count =
+    { $count ->
+        [zero] { $count } متحف
+        [one] متحف واحد
+        [two] متحفان
+        [few] { $count } متاحف
+        [many] { $count } متحفًا
+       *[other] { $count } متحف
+    }
+people = الزوار
+nobody = لا أحد بعد
+more-units = أنواع أخرى من التذاكر
+fewer = إنقاص: { $unit }
+more = زيادة: { $unit }
+ages =
+    { $max ->
+        [zero] من { $min } إلى { $max } سنة
+        [one] من { $min } إلى سنة واحدة
+        [two] من { $min } إلى سنتين
+        [few] من { $min } إلى { $max } سنوات
+        [many] من { $min } إلى { $max } سنة
+       *[other] من { $min } إلى { $max } سنة
+    }
+ages-from =
+    { $min ->
+        [zero] منذ الولادة
+        [one] من سنة واحدة فأكثر
+        [two] من سنتين فأكثر
+        [few] من { $min } سنوات فأكثر
+        [many] من { $min } سنة فأكثر
+       *[other] من { $min } سنة فأكثر
+    }
+ages-up-to =
+    { $max ->
+        [zero] أقل من سنة
+        [one] حتى سنة واحدة
+        [two] حتى سنتين
+        [few] حتى { $max } سنوات
+        [many] حتى { $max } سنة
+       *[other] حتى { $max } سنة
+    }
+persons =
+    { $count ->
+        [zero] لـ{ $count } شخص
+        [one] لشخص واحد
+        [two] لشخصين
+        [few] لـ{ $count } أشخاص
+        [many] لـ{ $count } شخصًا
+       *[other] لـ{ $count } شخص
+    }
+with-proof = مع إثبات
+claim = رمز العضوية
+time = الوقت
+time-at = الوقت: { $museum }
+time-in = { $time } بتوقيت { $city }
+times-of = بتوقيت { $city }
+morning = صباحًا
+afternoon = بعد الظهر
+evening = مساءً
+after-midnight = بعد منتصف الليل
+no-times = لا يوجد وقت متاح في هذا اليوم. يُرجى اختيار يوم آخر.
+no-days = لا يوجد يوم متاح في هذا الشهر.
+time-gone = نفدت للتو تذاكر الوقت الذي اخترته. يُرجى اختيار وقت آخر.
+total = المجموع
+hold-for =
+    { $minutes ->
+        [zero] احجز لمدة { $minutes } دقيقة
+        [one] احجز لمدة دقيقة واحدة
+        [two] احجز لمدة دقيقتين
+        [few] احجز لمدة { $minutes } دقائق
+        [many] احجز لمدة { $minutes } دقيقة
+       *[other] احجز لمدة { $minutes } دقيقة
+    }
+pay-next = تدفع في الصفحة التالية. لا يُخصم أي مبلغ قبل ذلك.
+check-order = راجع طلبك
+
+## States of days and times. A cell has room for about seven letters.
+
+few = قليل
+full = نفد
+closed = مغلق
+later = لاحقًا
+above = أعلاه
+yours = موعدك
+places-left = بقي { $count }
+
+## Ticket types that the catalogue gives no name. The ids end with a unit's id or type.
+
+unit-adult = بالغ
+unit-youth = يافع
+unit-child = طفل
+unit-infant = رضيع
+unit-family = عائلة
+unit-senior = كبير السن
+unit-student = طالب
+unit-military = عسكري
+unit-member = عضو
+unit-companion = مرافق
+count-adult =
+    { $count ->
+        [zero] { $count } بالغ
+        [one] بالغ واحد
+        [two] بالغان
+        [few] { $count } بالغين
+        [many] { $count } بالغًا
+       *[other] { $count } بالغ
+    }
+count-youth =
+    { $count ->
+        [zero] { $count } يافع
+        [one] يافع واحد
+        [two] يافعان
+        [few] { $count } يافعين
+        [many] { $count } يافعًا
+       *[other] { $count } يافع
+    }
+count-child =
+    { $count ->
+        [zero] { $count } طفل
+        [one] طفل واحد
+        [two] طفلان
+        [few] { $count } أطفال
+        [many] { $count } طفلًا
+       *[other] { $count } طفل
+    }
+count-infant =
+    { $count ->
+        [zero] { $count } رضيع
+        [one] رضيع واحد
+        [two] رضيعان
+        [few] { $count } رُضّع
+        [many] { $count } رضيعًا
+       *[other] { $count } رضيع
+    }
+count-family =
+    { $count ->
+        [zero] { $count } عائلة
+        [one] عائلة واحدة
+        [two] عائلتان
+        [few] { $count } عائلات
+        [many] { $count } عائلة
+       *[other] { $count } عائلة
+    }
+count-senior =
+    { $count ->
+        [zero] { $count } من كبار السن
+        [one] واحد من كبار السن
+        [two] اثنان من كبار السن
+        [few] { $count } من كبار السن
+        [many] { $count } من كبار السن
+       *[other] { $count } من كبار السن
+    }
+count-student =
+    { $count ->
+        [zero] { $count } طالب
+        [one] طالب واحد
+        [two] طالبان
+        [few] { $count } طلاب
+        [many] { $count } طالبًا
+       *[other] { $count } طالب
+    }
+count-military =
+    { $count ->
+        [zero] { $count } عسكري
+        [one] عسكري واحد
+        [two] عسكريان
+        [few] { $count } عسكريين
+        [many] { $count } عسكريًا
+       *[other] { $count } عسكري
+    }
+count-member =
+    { $count ->
+        [zero] { $count } عضو
+        [one] عضو واحد
+        [two] عضوان
+        [few] { $count } أعضاء
+        [many] { $count } عضوًا
+       *[other] { $count } عضو
+    }
+count-companion =
+    { $count ->
+        [zero] { $count } مرافق
+        [one] مرافق واحد
+        [two] مرافقان
+        [few] { $count } مرافقين
+        [many] { $count } مرافقًا
+       *[other] { $count } مرافق
+    }
+named-count = { $count } × { $name }
+
+## Mistakes and refusals
+
+choose-time = اختر وقتًا.
+not-a-number = { $unit }: أدخل عددًا صحيحًا.
+too-many-of = { $unit }: الحد الأقصى { $max } في الطلب الواحد.
+not-accompanied = { $unit }: فقط مع إحدى هذه التذاكر: { $others }.
+claim-missing = { $unit }: أدخل رمز عضويتك.
+claim-wrong = رمز العضوية غير صحيح أو منتهي الصلاحية أو يخص متحفًا آخر.
+too-many =
+    { $max ->
+        [zero] اختر { $max } تذكرة على الأكثر.
+        [one] اختر تذكرة واحدة على الأكثر.
+        [two] اختر تذكرتين على الأكثر.
+        [few] اختر { $max } تذاكر على الأكثر.
+        [many] اختر { $max } تذكرة على الأكثر.
+       *[other] اختر { $max } تذكرة على الأكثر.
+    }
+too-few =
+    { $min ->
+        [zero] اختر { $min } تذكرة على الأقل.
+        [one] اختر تذكرة واحدة على الأقل.
+        [two] اختر تذكرتين على الأقل.
+        [few] اختر { $min } تذاكر على الأقل.
+        [many] اختر { $min } تذكرة على الأقل.
+       *[other] اختر { $min } تذكرة على الأقل.
+    }
+refused = لا يمكن للمتحف بيع هذه التذاكر معًا. لم يُخصم أي مبلغ.
+sold-out = نفدت تذاكر الساعة { $time }
+only-left =
+    { $count ->
+        [zero] لم يبقَ في موعد { $time } أي مكان
+        [one] لم يبقَ في موعد { $time } إلا مكان واحد
+        [two] لم يبقَ في موعد { $time } إلا مكانان
+        [few] لم يبقَ في موعد { $time } إلا { $count } أماكن
+        [many] لم يبقَ في موعد { $time } إلا { $count } مكانًا
+       *[other] لم يبقَ في موعد { $time } إلا { $count } مكان
+    }
+not-available = موعد { $time } لم يعد متاحًا
+choose-these = اختر أحد هذه الأوقات
+sold-out-why = نفدت آخر الأماكن أثناء اختيارك. لم يُخصم أي مبلغ.
+not-available-why = بدأ هذا الموعد بالفعل أو أغلقه المتحف. لم يُخصم أي مبلغ.
+choose-other-time = اختر وقتًا آخر
+no-other-time = { $what }، ولا توجد أماكن كافية في أي وقت آخر من هذا اليوم. اختر يومًا آخر.
+change-else = أو غيّر شيئًا آخر
+all-times = جميع أوقات هذا اليوم
+
+## The shop does not answer
+
+not-found = هذه الصفحة غير موجودة
+not-found-why = تأكد من اكتمال الرابط، أو ابدأ من جديد من قائمة المتاحف.
+busy = المتجر مزدحم
+busy-why = ستعيد هذه الصفحة المحاولة تلقائيًا بعد بضع ثوانٍ.
+nothing-taken = لم تُنفَّذ أي عملية
+nothing-taken-why = المتجر مزدحم. يُرجى الانتظار قليلًا ثم إعادة المحاولة.
+unknown = لا نعرف النتيجة بعد
+unknown-why = لم يستجب المتجر في الوقت المحدد. يُرجى إعادة المحاولة: لن يُنفَّذ أي شيء مرتين.
+try-again = أعد المحاولة
+status-busy = لم تُنفَّذ أي عملية. المتجر مزدحم، ونحن نعيد المحاولة.
+status-unknown = لا نعرف بعد إن كانت العملية قد نجحت، ونتحقق من جديد.
+status-offline = انقطع الاتصال. سنتابع فور عودته.
+status-again = المتجر لا يستجيب. يُرجى الضغط على الزر مرة أخرى: لن يُنفَّذ أي شيء مرتين.
+
+## The hold
+
+title-held = أماكنك محجوزة: ادفع الآن
+yours-for = محجوزة لك لمدة
+held-until = محجوزة حتى { $time }.
+strip =
+    { $count ->
+        [zero] لديك { $count } تذكرة محجوزة حتى { $time }.
+        [one] لديك تذكرة واحدة محجوزة حتى { $time }.
+        [two] لديك تذكرتان محجوزتان حتى { $time }.
+        [few] لديك { $count } تذاكر محجوزة حتى { $time }.
+        [many] لديك { $count } تذكرة محجوزة حتى { $time }.
+       *[other] لديك { $count } تذكرة محجوزة حتى { $time }.
+    }
+more-time = تمديد الوقت
+release = إلغاء الحجز
+extended = تم تمديد الوقت.
+minutes-left =
+    { $minutes ->
+        [zero] انتهى الوقت.
+        [one] بقيت دقيقة واحدة.
+        [two] بقيت دقيقتان.
+        [few] بقيت { $minutes } دقائق.
+        [many] بقيت { $minutes } دقيقة.
+       *[other] بقيت { $minutes } دقيقة.
+    }
+with-tax = يشمل ضريبة قدرها { $tax }
+email = البريد الإلكتروني
+email-why = به وبرقم الحجز يمكنك العثور على تذاكرك لاحقًا.
+email-stored = بريدك الإلكتروني مسجّل لدينا. أدخل عنوانًا فقط إذا أردت تغييره.
+email-wrong = أدخل بريدًا إلكترونيًا مثل {"\u2066"}ana@example.org{"\u2069"}.
+pay = ادفع { $amount }
+confirm = تأكيد
+terms-apply = تسري { $terms } المتحف.
+terms-link = شروط
+not-paid-yet = لم نستلم المبلغ بعد. ما زالت أماكنك محجوزة.
+note-no-more-time = لا يمكن تمديد الوقت مرة أخرى.
+note-no-provider = لا يمكن لهذا المتجر قبول المدفوعات حاليًا. يُرجى شراء تذاكرك من المتحف.
+note-payment-refused = تعذّر بدء الدفع. لم يُخصم أي مبلغ. يُرجى إعادة المحاولة.
+to-payment = المتابعة إلى الدفع
+asking-bank = نتحقق من الدفع لدى البنك
+do-not-pay-again = لا تدفع مرة أخرى
+issuing = جارٍ إصدار تذاكرك
+page-updates = ستعرض هذه الصفحة تذاكرك فور جاهزيتها.
+look-again = تحقق مجددًا
+time-over = انتهت مهلة الحجز
+nothing-charged = لم يُخصم أي مبلغ
+places-gone = نفدت الأماكن
+money-returns = سنعيد إليك المبلغ
+hold-again = كرّر الحجز نفسه
+
+## Tickets
+
+title-own-tickets = تذاكرك: { $when }
+your-tickets = تذاكرك
+booking = الحجز
+code-of = رمز التذكرة { $number }
+number-of = { $number } من { $count }
+used = مستخدمة
+no-code = لا يوجد رمز لهذه التذكرة. اذكر رقم الحجز عند المدخل.
+add-to-calendar = أضف إلى التقويم
+print = طباعة
+what-next = الخطوات التالية
+come-at-time = احضر يوم { $day } الساعة { $time } إلى { $place }.
+come-on-day = احضر يوم { $day } إلى { $place } في أي وقت خلال ساعات العمل.
+show-codes = أبرز كل رمز عند المدخل.
+keep-page = احفظ هذه الصفحة في المفضلة أو اطبعها، ولا تشارك رابطها.
+keep-page-or-find = احفظ هذه الصفحة في المفضلة ودوّن رقم الحجز. بالرقم وبريدك الإلكتروني يمكنك العثور على التذاكر لاحقًا.
+change-of-plan = تغيير الخطط
+terms-of-change = حتى { $until }، يمكنك استرداد { $amount } أو اختيار وقت آخر.
+terms-of-change-free = حتى { $until }، يمكنك اختيار وقت آخر أو الإلغاء.
+note-too-late = لم يعد بالإمكان تعديل هذه التذاكر أو إلغاؤها هنا.
+change = تعديل
+cancel = إلغاء
+refund-pending = جارٍ رد مبلغ { $amount } إليك. قد يستغرق ذلك بضعة أيام.
+refund-done = تم رد مبلغ { $amount } إليك.
+refund-failed = تعذّر رد مبلغ { $amount } إليك. يُرجى التواصل مع المتحف وذكر رقم الحجز.
+
+## Change and cancel
+
+change-visit = عدّل زيارتك
+price-next = تعرض الصفحة التالية تكلفة التعديل. حتى ذلك الحين تبقى تذاكرك كما هي.
+check-change = راجع التعديل
+before = الحالي
+after = الجديد
+new-codes = تحصل التذاكر المعدّلة على رموز جديدة، وتتوقف الرموز القديمة عن العمل.
+change-free = عدّل مجانًا
+change-and-pay = عدّل وادفع { $amount }
+change-with-refund = عدّل واسترد { $amount }
+change-nothing = لديك هذه التذاكر بالفعل. اختر وقتًا آخر أو غيّر الزوار.
+change-sold-out = لا توجد أماكن كافية في هذا الوقت. لم تتغير تذاكرك. اختر وقتًا آخر.
+change-refused = لا يمكن للمتحف إجراء هذا التعديل. لم تتغير تذاكرك.
+note-changed = تم تعديل تذاكرك. استخدم الرموز الموجودة في هذه الصفحة.
+exchange-running = جارٍ تعديل تذاكرك. لا تدفع مرة أخرى: تُحدَّث هذه الصفحة تلقائيًا.
+exchange-unpaid = لم تُدفع تكلفة التعديل بعد. ادفع قبل { $until }، وإلا بقيت التذاكر أدناه كما هي.
+exchange-failed = لم يُنفَّذ تعديلك الأخير، وسيُرد أي مبلغ دُفع مقابله. التذاكر أدناه صالحة.
+cancel-question = هل تريد إلغاء تذاكرك؟
+cancel-why = ستتوقف رموزها عن العمل، وتُعرض الأماكن للبيع من جديد.
+cancel-with-refund = ألغِ واسترد { $amount }
+cancel-free = ألغِ التذاكر
+keep-tickets = احتفظ بالتذاكر
+note-cancel-refused = تعذّر إلغاء التذاكر: بدأت الزيارة، أو استُخدمت إحدى التذاكر، أو هناك تعديل قيد التنفيذ.
+note-partly-cancelled = أُلغي بعض تذاكرك. رفض المتحف إلغاء التذاكر أدناه.
+cancelled = تم الإلغاء
+cancelled-why = لم تعد هذه التذاكر صالحة.
+
+## Lost tickets
+
+lookup = اعثر على تذاكرك
+lookup-why = أدخل رقم الحجز والبريد الإلكتروني الذي ذكرته عند الدفع.
+reference = رقم الحجز
+reference-hint = مثال: {"\u2066"}TIDES-7QK2-M9{"\u2069"}
+lookup-button = اعرض تذاكري
+lookup-nothing = لا يوجد حجز بهذا الرقم وهذا البريد الإلكتروني. تحقق منهما أو اسأل المتحف.
+lookup-wait =
+    { $minutes ->
+        [zero] المحاولات كثيرة جدًا. أعد المحاولة بعد قليل.
+        [one] المحاولات كثيرة جدًا. أعد المحاولة بعد دقيقة واحدة.
+        [two] المحاولات كثيرة جدًا. أعد المحاولة بعد دقيقتين.
+        [few] المحاولات كثيرة جدًا. أعد المحاولة بعد { $minutes } دقائق.
+        [many] المحاولات كثيرة جدًا. أعد المحاولة بعد { $minutes } دقيقة.
+       *[other] المحاولات كثيرة جدًا. أعد المحاولة بعد { $minutes } دقيقة.
+    }
+return-expired = انتهت صلاحية هذا الرابط من صفحة الدفع. لا يؤثر ذلك في تذاكرك.

@@ -1,0 +1,347 @@
+# The shop's texts in German, with the same ids and variables as en.ftl.
+
+## Formats
+
+list-separator = {", "}
+day-and-time = { $day }, { $time }
+money-with-symbol = { $amount }{"\u00A0"}{ $symbol }
+money-with-code = { $amount }{"\u00A0"}{ $code }
+free = kostenlos
+weekday-letters = Mo Di Mi Do Fr Sa So
+
+## Every page
+
+skip = Zum Inhalt springen
+shop = Shop
+all-museums = Alle Museen
+terms = AGB
+privacy = Datenschutz
+imprint = Impressum
+continue = Weiter
+mistakes = Bitte prüfen Sie Ihre Angaben
+
+## The list of museums
+
+museums = Museen
+title-tickets = { $name }: Tickets
+choose-one-of =
+    { $count ->
+        [1] Tickets
+       *[other] Wählen Sie eines von { $count }
+    }
+choose-museum = Wählen Sie ein Museum
+no-museums = Kein Museum gefunden
+search-label = Name oder Stadt
+search = Suchen
+more-museums = Weitere Museen
+passes = Mehrere Museen, ein Ticket
+open-until = Geöffnet bis { $time }
+open-now = Geöffnet
+always-open = Immer geöffnet
+opens-at = Öffnet um { $time }
+opens-on = Öffnet am { $day }
+closed-now = Geschlossen
+
+## A museum
+
+tickets = Tickets
+opening-hours = Öffnungszeiten
+address = Adresse
+weekday-range = { $first } bis { $last }
+closed-all-day = geschlossen
+all-day = ganztägig
+on-sale-from = Erhältlich ab { $when }.
+not-on-sale = Noch nicht im Verkauf
+sale-begins = Der Verkauf beginnt am { $when } (Ortszeit { $city }).
+sale-reloads = Diese Seite zeigt die Tickets dann automatisch an.
+
+## Day, people and time
+
+title-form = { $name }: Tag, Personen, Uhrzeit
+day = Tag
+day-at = Tag: { $museum }
+choose-day = Wählen Sie einen Tag
+museum-count =
+    { $count ->
+        [one] { $count } Museum
+       *[other] { $count } Museen
+    }
+people = Personen
+nobody = Noch niemand
+more-units = Weitere Ticketarten
+fewer = Weniger: { $unit }
+more = Mehr: { $unit }
+ages =
+    { $max ->
+        [one] { $min } bis { $max } Jahr
+       *[other] { $min } bis { $max } Jahre
+    }
+ages-from =
+    { $min ->
+        [one] Ab { $min } Jahr
+       *[other] Ab { $min } Jahren
+    }
+ages-up-to =
+    { $max ->
+        [one] Bis { $max } Jahr
+       *[other] Bis { $max } Jahre
+    }
+persons = Für { $count } Personen
+with-proof = mit Nachweis
+claim = Mitgliedscode
+time = Uhrzeit
+time-at = Uhrzeit: { $museum }
+time-in = { $time } ({ $city })
+times-of = Ortszeit { $city }
+morning = Vormittag
+afternoon = Nachmittag
+evening = Abend
+after-midnight = Nach Mitternacht
+no-times = An diesem Tag ist keine Uhrzeit frei. Bitte wählen Sie einen anderen Tag.
+no-days = In diesem Monat ist kein Tag frei.
+time-gone = Die gewählte Uhrzeit ist seit eben ausverkauft. Bitte wählen Sie eine andere.
+total = Gesamt
+hold-for =
+    { $minutes ->
+        [one] { $minutes } Minute reservieren
+       *[other] { $minutes } Minuten reservieren
+    }
+pay-next = Sie bezahlen auf der nächsten Seite. Bis dahin wird nichts abgebucht.
+check-order = Prüfen Sie Ihre Bestellung
+
+## States of days and times. A cell has room for about seven letters.
+
+few = wenige
+full = voll
+closed = geschl.
+later = später
+above = oben
+yours = gebucht
+places-left = noch { $count }
+
+## Ticket types that the catalogue gives no name. The ids end with a unit's id or type.
+
+unit-adult = Erwachsene
+unit-youth = Jugendliche
+unit-child = Kind
+unit-infant = Kleinkind
+unit-family = Familie
+unit-senior = Senioren
+unit-student = Studierende
+unit-military = Militärangehörige
+unit-member = Mitglied
+unit-companion = Begleitperson
+count-adult =
+    { $count ->
+        [one] { $count } Erwachsener
+       *[other] { $count } Erwachsene
+    }
+count-youth =
+    { $count ->
+        [one] { $count } Jugendlicher
+       *[other] { $count } Jugendliche
+    }
+count-child =
+    { $count ->
+        [one] { $count } Kind
+       *[other] { $count } Kinder
+    }
+count-infant =
+    { $count ->
+        [one] { $count } Kleinkind
+       *[other] { $count } Kleinkinder
+    }
+count-family =
+    { $count ->
+        [one] { $count } Familie
+       *[other] { $count } Familien
+    }
+count-senior =
+    { $count ->
+        [one] { $count } Senior
+       *[other] { $count } Senioren
+    }
+count-student =
+    { $count ->
+        [one] { $count } Studierender
+       *[other] { $count } Studierende
+    }
+count-military =
+    { $count ->
+        [one] { $count } Militärangehöriger
+       *[other] { $count } Militärangehörige
+    }
+count-member =
+    { $count ->
+        [one] { $count } Mitglied
+       *[other] { $count } Mitglieder
+    }
+count-companion =
+    { $count ->
+        [one] { $count } Begleitperson
+       *[other] { $count } Begleitpersonen
+    }
+named-count = { $count } × { $name }
+
+## Mistakes and refusals
+
+choose-time = Wählen Sie eine Uhrzeit.
+not-a-number = { $unit }: Geben Sie eine ganze Zahl ein.
+too-many-of = { $unit }: höchstens { $max } pro Bestellung.
+not-accompanied = { $unit }: nur zusammen mit einer dieser Ticketarten: { $others }.
+claim-missing = { $unit }: Geben Sie Ihren Mitgliedscode ein.
+claim-wrong = Der Mitgliedscode ist falsch, abgelaufen oder gilt für ein anderes Museum.
+too-many =
+    { $max ->
+        [one] Wählen Sie höchstens ein Ticket.
+       *[other] Wählen Sie höchstens { $max } Tickets.
+    }
+too-few =
+    { $min ->
+        [one] Wählen Sie mindestens ein Ticket.
+       *[other] Wählen Sie mindestens { $min } Tickets.
+    }
+refused = Das Museum kann diese Tickets nicht zusammen verkaufen. Es wurde nichts abgebucht.
+sold-out = { $time } ist ausverkauft
+only-left =
+    { $count ->
+        [one] Um { $time } ist nur noch { $count } Platz frei
+       *[other] Um { $time } sind nur noch { $count } Plätze frei
+    }
+not-available = { $time } ist nicht mehr verfügbar
+choose-these = Wählen Sie eine dieser Uhrzeiten
+sold-out-why = Die letzten Plätze wurden vergeben, während Sie gewählt haben. Es wurde nichts abgebucht.
+not-available-why = Dieses Zeitfenster hat schon begonnen oder wurde vom Museum geschlossen. Es wurde nichts abgebucht.
+choose-other-time = Andere Uhrzeit wählen
+no-other-time = { $what }, und keine andere Uhrzeit an diesem Tag hat genug Platz. Wählen Sie einen anderen Tag.
+change-else = Oder ändern Sie etwas anderes
+all-times = Alle an diesem Tag
+
+## The shop does not answer
+
+not-found = Diese Seite gibt es nicht
+not-found-why = Prüfen Sie, ob die Adresse vollständig ist, oder beginnen Sie neu bei der Liste der Museen.
+busy = Der Shop ist ausgelastet
+busy-why = Diese Seite versucht es in wenigen Sekunden automatisch erneut.
+nothing-taken = Es wurde nichts ausgeführt
+nothing-taken-why = Der Shop ist ausgelastet. Bitte warten Sie kurz und versuchen Sie es erneut.
+unknown = Wir wissen es noch nicht
+unknown-why = Der Shop hat nicht rechtzeitig geantwortet. Bitte versuchen Sie es erneut: Nichts wird doppelt ausgeführt.
+try-again = Erneut versuchen
+status-busy = Es wurde nichts ausgeführt. Der Shop ist ausgelastet, wir versuchen es erneut.
+status-unknown = Wir wissen noch nicht, ob es geklappt hat, und fragen erneut nach.
+status-offline = Die Verbindung ist unterbrochen. Es geht weiter, sobald sie wieder da ist.
+status-again = Der Shop antwortet nicht. Bitte drücken Sie die Schaltfläche noch einmal: Nichts wird doppelt ausgeführt.
+
+## The hold
+
+title-held = Ihre Plätze sind reserviert: jetzt bezahlen
+yours-for = Reserviert für
+held-until = Reserviert bis { $time }.
+strip =
+    { $count ->
+        [one] { $count } Ticket ist bis { $time } für Sie reserviert.
+       *[other] { $count } Tickets sind bis { $time } für Sie reserviert.
+    }
+more-time = Mehr Zeit
+release = Freigeben
+extended = Sie haben mehr Zeit.
+minutes-left =
+    { $minutes ->
+        [one] Noch { $minutes } Minute.
+       *[other] Noch { $minutes } Minuten.
+    }
+with-tax = inkl. { $tax } Steuern
+email = E-Mail-Adresse
+email-why = Damit und mit Ihrer Buchungsnummer finden Sie Ihre Tickets wieder.
+email-stored = Wir haben Ihre Adresse. Geben Sie nur eine ein, wenn Sie sie ändern möchten.
+email-wrong = Geben Sie eine E-Mail-Adresse wie ana@example.org ein.
+pay = { $amount } bezahlen
+confirm = Bestätigen
+terms-apply = Es gelten die { $terms } des Museums.
+terms-link = AGB
+not-paid-yet = Wir haben noch keine Zahlung erhalten. Ihre Plätze sind weiterhin reserviert.
+note-no-more-time = Die Zeit kann nicht noch einmal verlängert werden.
+note-no-provider = Dieser Shop kann zurzeit keine Zahlungen annehmen. Bitte kaufen Sie Ihre Tickets im Museum.
+note-payment-refused = Die Zahlung konnte nicht gestartet werden. Es wurde nichts abgebucht. Bitte versuchen Sie es erneut.
+to-payment = Weiter zur Zahlung
+asking-bank = Wir fragen bei der Bank nach
+do-not-pay-again = Bitte nicht erneut bezahlen
+issuing = Wir stellen Ihre Tickets aus
+page-updates = Diese Seite zeigt Ihre Tickets, sobald sie bereit sind.
+look-again = Erneut prüfen
+time-over = Ihre Zeit ist abgelaufen
+nothing-charged = Es wurde nichts abgebucht
+places-gone = Die Plätze waren schon vergeben
+money-returns = Sie erhalten Ihr Geld zurück
+hold-again = Dasselbe erneut reservieren
+
+## Tickets
+
+title-own-tickets = Ihre Tickets: { $when }
+your-tickets = Ihre Tickets
+booking = Buchung
+code-of = Code von Ticket { $number }
+number-of = { $number } von { $count }
+used = eingelöst
+no-code = Dieses Ticket hat keinen Code. Nennen Sie am Eingang Ihre Buchungsnummer.
+add-to-calendar = Zum Kalender hinzufügen
+print = Drucken
+what-next = So geht es weiter
+come-at-time = Kommen Sie am { $day } um { $time } hierher: { $place }.
+come-on-day = Kommen Sie am { $day } jederzeit während der Öffnungszeiten hierher: { $place }.
+show-codes = Zeigen Sie jeden Code am Eingang vor.
+keep-page = Speichern Sie diese Seite als Lesezeichen oder drucken Sie sie aus, und geben Sie den Link nicht weiter.
+keep-page-or-find = Speichern Sie diese Seite als Lesezeichen und notieren Sie Ihre Buchungsnummer. Mit der Nummer und Ihrer E-Mail-Adresse finden Sie die Tickets wieder.
+change-of-plan = Planänderung
+terms-of-change = Bis { $until } können Sie einen anderen Termin wählen oder { $amount } zurückerhalten.
+terms-of-change-free = Bis { $until } können Sie einen anderen Termin wählen oder stornieren.
+note-too-late = Diese Tickets können hier nicht mehr geändert oder storniert werden.
+change = Ändern
+cancel = Stornieren
+refund-pending = Die Erstattung von { $amount } ist unterwegs. Das kann einige Tage dauern.
+refund-done = Wir haben Ihnen { $amount } erstattet.
+refund-failed = Wir konnten { $amount } nicht erstatten. Bitte wenden Sie sich mit Ihrer Buchungsnummer an das Museum.
+
+## Change and cancel
+
+change-visit = Besuch ändern
+price-next = Die nächste Seite zeigt, was die Änderung kostet. Bis dahin bleiben Ihre Tickets unverändert.
+check-change = Änderung prüfen
+before = Bisher
+after = Neu
+new-codes = Geänderte Tickets erhalten neue Codes, die alten werden ungültig.
+change-free = Kostenlos ändern
+change-and-pay = Ändern und { $amount } bezahlen
+change-with-refund = Ändern und { $amount } zurückerhalten
+change-nothing = Diese Tickets haben Sie bereits. Wählen Sie eine andere Uhrzeit oder andere Personen.
+change-sold-out = Zu dieser Uhrzeit ist nicht genug Platz. Ihre Tickets sind unverändert. Wählen Sie eine andere Uhrzeit.
+change-refused = Das Museum kann diese Änderung nicht vornehmen. Ihre Tickets sind unverändert.
+note-changed = Ihre Tickets wurden geändert. Verwenden Sie die Codes auf dieser Seite.
+exchange-running = Wir ändern Ihre Tickets. Bitte nicht erneut bezahlen: Diese Seite aktualisiert sich automatisch.
+exchange-unpaid = Ihre Änderung ist noch nicht bezahlt. Bezahlen Sie bis { $until }, sonst bleiben die Tickets unten unverändert.
+exchange-failed = Ihre letzte Änderung wurde nicht ausgeführt. Falls Sie dafür bezahlt haben, erhalten Sie das Geld zurück. Die Tickets unten sind gültig.
+cancel-question = Tickets stornieren?
+cancel-why = Die Codes werden ungültig, und die Plätze gehen wieder in den Verkauf.
+cancel-with-refund = Stornieren und { $amount } zurückerhalten
+cancel-free = Tickets stornieren
+keep-tickets = Tickets behalten
+note-cancel-refused = Die Tickets konnten nicht storniert werden: Der Besuch hat begonnen, ein Ticket wurde eingelöst oder eine Änderung läuft.
+note-partly-cancelled = Ein Teil Ihrer Tickets ist storniert. Für die Tickets unten hat das Museum die Stornierung abgelehnt.
+cancelled = Storniert
+cancelled-why = Diese Tickets sind nicht mehr gültig.
+
+## Lost tickets
+
+lookup = Tickets wiederfinden
+lookup-why = Geben Sie Ihre Buchungsnummer und die E-Mail-Adresse ein, die Sie beim Bezahlen angegeben haben.
+reference = Buchungsnummer
+reference-hint = Zum Beispiel TIDES-7QK2-M9.
+lookup-button = Meine Tickets anzeigen
+lookup-nothing = Es gibt keine Buchung mit dieser Nummer und dieser E-Mail-Adresse. Prüfen Sie beides oder fragen Sie das Museum.
+lookup-wait =
+    { $minutes ->
+        [one] Zu viele Versuche. Versuchen Sie es in { $minutes } Minute erneut.
+       *[other] Zu viele Versuche. Versuchen Sie es in { $minutes } Minuten erneut.
+    }
+return-expired = Dieser Link von der Zahlungsseite ist abgelaufen. Ihre Tickets sind davon nicht betroffen.

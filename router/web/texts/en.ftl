@@ -1,0 +1,341 @@
+# The shop's texts in English, in Fluent's syntax (https://projectfluent.org). Every other language has the same ids.
+
+## Formats
+
+list-separator = {", "}
+day-and-time = { $day }, { $time }
+money-with-symbol = { $symbol }{ $amount }
+money-with-code = { $code }{"\u00A0"}{ $amount }
+free = free
+# Heads of a calendar's columns, from Monday to Sunday, separated by spaces.
+weekday-letters = Mon Tue Wed Thu Fri Sat Sun
+
+## Every page
+
+skip = Skip to content
+shop = Shop
+all-museums = All museums
+terms = Terms
+privacy = Privacy
+imprint = Imprint
+continue = Continue
+mistakes = Please check this
+
+## The list of museums
+
+museums = Museums
+title-tickets = { $name }: tickets
+choose-one-of =
+    { $count ->
+        [1] Tickets
+        [2] Choose one of two
+        [3] Choose one of three
+        [4] Choose one of four
+        [5] Choose one of five
+        [6] Choose one of six
+        [7] Choose one of seven
+        [8] Choose one of eight
+        [9] Choose one of nine
+        [10] Choose one of ten
+       *[other] Choose one of { $count }
+    }
+choose-museum = Choose a museum
+no-museums = No museum found
+search-label = Name or city
+search = Search
+more-museums = More museums
+passes = Several museums, one ticket
+open-until = Open to { $time }
+open-now = Open
+always-open = Always open
+opens-at = Opens { $time }
+opens-on = Opens { $day }
+closed-now = Closed
+
+## A museum
+
+tickets = Tickets
+opening-hours = Opening hours
+address = Address
+weekday-range = { $first } to { $last }
+closed-all-day = closed
+all-day = all day
+on-sale-from = On sale from { $when }.
+not-on-sale = Not on sale yet
+sale-begins = The sale begins on { $when }, local time in { $city }.
+sale-reloads = This page then shows the tickets by itself.
+
+## Day, people and time
+
+title-form = { $name }: day, people, time
+day = Day
+day-at = Day at { $museum }
+choose-day = Choose a day
+museum-count =
+    { $count ->
+        [one] 1 museum
+       *[other] { $count } museums
+    }
+people = People
+nobody = Nobody yet
+more-units = More ticket types
+fewer = Fewer: { $unit }
+more = More: { $unit }
+ages = { $min } to { $max } years
+ages-from = From { $min } years
+ages-up-to = Up to { $max } years
+persons = For { $count } people
+with-proof = with proof
+claim = Membership code
+time = Time
+time-at = Time at { $museum }
+time-in = { $time } in { $city }
+times-of = Local time in { $city }
+morning = Morning
+afternoon = Afternoon
+evening = Evening
+after-midnight = After midnight
+no-times = No time is free on this day. Please choose another day.
+no-days = No day is free in this month.
+time-gone = The time that you chose has just sold out. Please choose another one.
+total = Total
+hold-for =
+    { $minutes ->
+        [one] Hold for 1 minute
+       *[other] Hold for { $minutes } minutes
+    }
+pay-next = You pay on the next page. Until then nothing is charged.
+check-order = Check your order
+
+## States of days and times. A cell has room for about seven letters.
+
+few = few
+full = full
+closed = closed
+later = later
+above = above
+yours = yours
+places-left = { $count } left
+
+## Ticket types that the catalogue gives no name. The ids end with a unit's id or type.
+
+unit-adult = Adult
+unit-youth = Youth
+unit-child = Child
+unit-infant = Infant
+unit-family = Family
+unit-senior = Senior
+unit-student = Student
+unit-military = Armed forces
+unit-member = Member
+unit-companion = Companion
+count-adult =
+    { $count ->
+        [one] 1 adult
+       *[other] { $count } adults
+    }
+count-youth =
+    { $count ->
+        [one] 1 youth
+       *[other] { $count } youths
+    }
+count-child =
+    { $count ->
+        [one] 1 child
+       *[other] { $count } children
+    }
+count-infant =
+    { $count ->
+        [one] 1 infant
+       *[other] { $count } infants
+    }
+count-family =
+    { $count ->
+        [one] 1 family
+       *[other] { $count } families
+    }
+count-senior =
+    { $count ->
+        [one] 1 senior
+       *[other] { $count } seniors
+    }
+count-student =
+    { $count ->
+        [one] 1 student
+       *[other] { $count } students
+    }
+count-military = { $count } × armed forces
+count-member =
+    { $count ->
+        [one] 1 member
+       *[other] { $count } members
+    }
+count-companion =
+    { $count ->
+        [one] 1 companion
+       *[other] { $count } companions
+    }
+named-count = { $count } × { $name }
+
+## Mistakes and refusals
+
+choose-time = Choose a time.
+not-a-number = { $unit }: enter a whole number.
+too-many-of = { $unit }: at most { $max } in one order.
+not-accompanied = { $unit }: only together with one of these: { $others }.
+claim-missing = { $unit }: enter your membership code.
+claim-wrong = The membership code is wrong, has expired, or is for another museum.
+too-many = Choose at most { $max } tickets.
+too-few =
+    { $min ->
+        [one] Choose at least one ticket.
+       *[other] Choose at least { $min } tickets.
+    }
+refused = The museum cannot sell these tickets together. Nothing was charged.
+sold-out = { $time } is sold out
+only-left =
+    { $count ->
+        [one] { $time } has only 1 place left
+       *[other] { $time } has only { $count } places left
+    }
+not-available = { $time } is no longer available
+choose-these = Choose one of these
+sold-out-why = The last places went while you were choosing. Nothing was charged.
+not-available-why = This time has begun, or the museum has closed it. Nothing was charged.
+choose-other-time = Choose another time
+# $what is one of the three headings above.
+no-other-time = { $what }, and no other time of this day has room. Choose another day.
+change-else = Or change something else
+all-times = All of this day
+
+## The shop does not answer
+
+not-found = This page does not exist
+not-found-why = Check that the address is complete, or start again from the list of museums.
+busy = The shop is busy
+busy-why = This page tries again by itself in a few seconds.
+nothing-taken = Nothing was taken
+nothing-taken-why = The shop is busy. Please wait a moment and try again.
+unknown = We do not know yet
+unknown-why = The shop did not answer in time. Please try again: nothing will happen twice.
+try-again = Try again
+status-busy = Nothing was taken. The shop is busy, and we are trying again.
+status-unknown = We do not know yet whether it worked, and are asking again.
+status-offline = The connection is lost. We go on as soon as it is back.
+status-again = The shop does not answer. Please press the button again: nothing will happen twice.
+
+## The hold
+
+title-held = Your places are held: pay now
+yours-for = Yours for
+# $time is "10:14 in Lisbon".
+held-until = Held until { $time }.
+strip =
+    { $count ->
+        [one] You hold 1 ticket until { $time }.
+       *[other] You hold { $count } tickets until { $time }.
+    }
+more-time = More time
+release = Release
+extended = You have more time.
+minutes-left =
+    { $minutes ->
+        [one] 1 minute left.
+       *[other] { $minutes } minutes left.
+    }
+with-tax = with { $tax } tax
+email = E-mail address
+email-why = With it and your booking number you can find your tickets again.
+email-stored = We have your address. Enter one only if you want to change it.
+email-wrong = Enter an e-mail address such as ana@example.org.
+pay = Pay { $amount }
+confirm = Confirm
+# $terms is a link with the text of terms-link.
+terms-apply = The museum's { $terms } apply.
+terms-link = terms
+not-paid-yet = We have not received a payment yet. Your places are still held.
+note-no-more-time = The time cannot be extended again.
+note-no-provider = This shop cannot take payments at the moment. Please buy your tickets at the museum.
+note-payment-refused = The payment could not be started. Nothing was charged. Please try again.
+to-payment = On to the payment
+asking-bank = We are asking the bank
+do-not-pay-again = Do not pay again
+issuing = We are issuing your tickets
+page-updates = This page shows your tickets as soon as they are ready.
+look-again = Look again
+time-over = Your time is over
+nothing-charged = Nothing was charged
+places-gone = The places were gone
+money-returns = You get your money back
+hold-again = Hold the same again
+
+## Tickets
+
+title-own-tickets = Your tickets: { $when }
+your-tickets = Your tickets
+booking = Booking
+code-of = Code of ticket { $number }
+number-of = { $number } of { $count }
+used = used
+no-code = This ticket has no code. Give your booking number at the entrance.
+add-to-calendar = Add to calendar
+print = Print
+what-next = What to do next
+# $place is the museum's name and address.
+come-at-time = Come to { $place } at { $time } on { $day }.
+come-on-day = Come to { $place } on { $day }, at any time while it is open.
+show-codes = Show each code at the entrance.
+keep-page = Bookmark or print this page, and do not share its address.
+keep-page-or-find = Bookmark this page and note your booking number. With the number and your e-mail address you can find the tickets again.
+change-of-plan = Change of plan
+terms-of-change = Until { $until }, you can choose another time or get { $amount } back.
+terms-of-change-free = Until { $until }, you can choose another time or cancel.
+note-too-late = These tickets can no longer be changed or cancelled here.
+change = Change
+cancel = Cancel
+refund-pending = { $amount } is on its way back to you. This can take some days.
+refund-done = { $amount } was paid back to you.
+refund-failed = { $amount } could not be paid back. Please contact the museum with your booking number.
+
+## Change and cancel
+
+change-visit = Change your visit
+price-next = The next page shows what the change costs. Until then your tickets stay as they are.
+check-change = Check the change
+before = Now
+after = New
+new-codes = Changed tickets get new codes, and the old ones stop working.
+change-free = Change at no cost
+change-and-pay = Change and pay { $amount }
+change-with-refund = Change and get { $amount } back
+change-nothing = You already have these tickets. Choose another time or other people.
+change-sold-out = This time has no room for you. Your tickets are unchanged. Choose another time.
+change-refused = The museum cannot make this change. Your tickets are unchanged.
+note-changed = Your tickets were changed. Use the codes on this page.
+exchange-running = We are changing your tickets. Do not pay again: this page updates by itself.
+exchange-unpaid = Your change is not paid yet. Pay until { $until }, or the tickets below stay as they are.
+exchange-failed = Your last change was not made, and any money for it is returned. The tickets below are valid.
+cancel-question = Cancel your tickets?
+cancel-why = Their codes stop working, and the places go back on sale.
+cancel-with-refund = Cancel and get { $amount } back
+cancel-free = Cancel the tickets
+keep-tickets = Keep the tickets
+note-cancel-refused = The tickets could not be cancelled: the visit has begun, a ticket was used, or a change is under way.
+note-partly-cancelled = Some of your tickets are cancelled. The museum has refused to cancel those below.
+cancelled = Cancelled
+cancelled-why = These tickets are no longer valid.
+
+## Lost tickets
+
+lookup = Find your tickets
+lookup-why = Enter your booking number and the e-mail address that you gave when you paid.
+reference = Booking number
+reference-hint = It looks like TIDES-7QK2-M9.
+lookup-button = Show my tickets
+lookup-nothing = No booking has this number and this e-mail address. Check both, or ask the museum.
+lookup-wait =
+    { $minutes ->
+        [one] There were too many attempts. Try again in 1 minute.
+       *[other] There were too many attempts. Try again in { $minutes } minutes.
+    }
+return-expired = This link from the payment page is too old. Your tickets are not affected.

@@ -1,0 +1,351 @@
+# The shop's texts in Spanish, with the same ids and variables as en.ftl.
+
+## Formats
+
+list-separator = {", "}
+day-and-time = { $day }, { $time }
+money-with-symbol = { $amount }{"\u00A0"}{ $symbol }
+money-with-code = { $amount }{"\u00A0"}{ $code }
+free = gratis
+weekday-letters = lun mar mié jue vie sáb dom
+
+## Every page
+
+skip = Saltar al contenido
+shop = Tienda
+all-museums = Todos los museos
+terms = Condiciones
+privacy = Privacidad
+imprint = Aviso legal
+continue = Continuar
+mistakes = Revise estos datos
+
+## The list of museums
+
+museums = Museos
+title-tickets = { $name }: entradas
+choose-one-of =
+    { $count ->
+        [1] Entradas
+       *[other] Elija uno de los { $count }
+    }
+choose-museum = Elija un museo
+no-museums = No se ha encontrado ningún museo
+search-label = Nombre o ciudad
+search = Buscar
+more-museums = Más museos
+passes = Varios museos, una entrada
+open-until = Abierto hasta las { $time }
+open-now = Abierto
+always-open = Siempre abierto
+opens-at = Abre a las { $time }
+opens-on = Abre el { $day }
+closed-now = Cerrado
+
+## A museum
+
+tickets = Entradas
+opening-hours = Horario
+address = Dirección
+weekday-range = de { $first } a { $last }
+closed-all-day = cerrado
+all-day = todo el día
+on-sale-from = A la venta a partir del { $when }.
+not-on-sale = Aún no está a la venta
+sale-begins = La venta comienza el { $when }, hora local ({ $city }).
+sale-reloads = Esta página mostrará entonces las entradas automáticamente.
+
+## Day, people and time
+
+title-form = { $name }: día, personas, hora
+day = Día
+day-at = Día: { $museum }
+choose-day = Elija un día
+museum-count =
+    { $count ->
+        [one] { $count } museo
+       *[other] { $count } museos
+    }
+people = Personas
+nobody = Nadie todavía
+more-units = Más tipos de entrada
+fewer = Menos: { $unit }
+more = Más: { $unit }
+ages =
+    { $max ->
+        [one] De { $min } a { $max } año
+       *[other] De { $min } a { $max } años
+    }
+ages-from =
+    { $min ->
+        [one] A partir de { $min } año
+       *[other] A partir de { $min } años
+    }
+ages-up-to =
+    { $max ->
+        [one] Hasta { $max } año
+       *[other] Hasta { $max } años
+    }
+persons = Para { $count } personas
+with-proof = con acreditación
+claim = Código de socio
+time = Hora
+time-at = Hora: { $museum }
+time-in = { $time } ({ $city })
+times-of = Hora local: { $city }
+morning = Mañana
+afternoon = Tarde
+evening = Tarde-noche
+after-midnight = Madrugada
+no-times = No hay horas disponibles este día. Elija otro día.
+no-days = No hay días disponibles este mes.
+time-gone = La hora que ha elegido acaba de agotarse. Elija otra.
+total = Total
+hold-for =
+    { $minutes ->
+        [one] Reservar durante { $minutes } minuto
+       *[other] Reservar durante { $minutes } minutos
+    }
+pay-next = Pagará en la página siguiente. Hasta entonces no se cobra nada.
+check-order = Revise su pedido
+
+## States of days and times. A cell has room for about seven letters.
+
+few = pocas
+full = agotado
+closed = cerrado
+later = pronto
+above = arriba
+yours = su hora
+places-left =
+    { $count ->
+        [one] { $count } libre
+       *[other] { $count } libres
+    }
+
+## Ticket types that the catalogue gives no name. The ids end with a unit's id or type.
+
+unit-adult = Adulto
+unit-youth = Joven
+unit-child = Niño
+unit-infant = Bebé
+unit-family = Familia
+unit-senior = Sénior
+unit-student = Estudiante
+unit-military = Militar
+unit-member = Socio
+unit-companion = Acompañante
+count-adult =
+    { $count ->
+        [one] { $count } adulto
+       *[other] { $count } adultos
+    }
+count-youth =
+    { $count ->
+        [one] { $count } joven
+       *[other] { $count } jóvenes
+    }
+count-child =
+    { $count ->
+        [one] { $count } niño
+       *[other] { $count } niños
+    }
+count-infant =
+    { $count ->
+        [one] { $count } bebé
+       *[other] { $count } bebés
+    }
+count-family =
+    { $count ->
+        [one] { $count } familia
+       *[other] { $count } familias
+    }
+count-senior =
+    { $count ->
+        [one] { $count } sénior
+       *[other] { $count } séniores
+    }
+count-student =
+    { $count ->
+        [one] { $count } estudiante
+       *[other] { $count } estudiantes
+    }
+count-military =
+    { $count ->
+        [one] { $count } militar
+       *[other] { $count } militares
+    }
+count-member =
+    { $count ->
+        [one] { $count } socio
+       *[other] { $count } socios
+    }
+count-companion =
+    { $count ->
+        [one] { $count } acompañante
+       *[other] { $count } acompañantes
+    }
+named-count = { $count } × { $name }
+
+## Mistakes and refusals
+
+choose-time = Elija una hora.
+not-a-number = { $unit }: introduzca un número entero.
+too-many-of = { $unit }: como máximo { $max } por pedido.
+not-accompanied = { $unit }: solo junto con una de estas entradas: { $others }.
+claim-missing = { $unit }: introduzca su código de socio.
+claim-wrong = El código de socio es incorrecto, ha caducado o es de otro museo.
+too-many =
+    { $max ->
+        [one] Elija como máximo una entrada.
+       *[other] Elija como máximo { $max } entradas.
+    }
+too-few =
+    { $min ->
+        [one] Elija al menos una entrada.
+       *[other] Elija al menos { $min } entradas.
+    }
+refused = El museo no puede vender estas entradas juntas. No se ha cobrado nada.
+sold-out = { $time }: entradas agotadas
+only-left =
+    { $count ->
+        [one] { $time }: solo queda { $count } plaza
+       *[other] { $time }: solo quedan { $count } plazas
+    }
+not-available = { $time }: ya no está disponible
+choose-these = Elija una de estas horas
+sold-out-why = Las últimas plazas se agotaron mientras elegía. No se ha cobrado nada.
+not-available-why = Este turno ya ha comenzado o el museo lo ha cerrado. No se ha cobrado nada.
+choose-other-time = Elegir otra hora
+no-other-time = { $what }. Tampoco hay plazas suficientes a otra hora de este día. Elija otro día.
+change-else = O cambie otra cosa
+all-times = Todas las de este día
+
+## The shop does not answer
+
+not-found = Esta página no existe
+not-found-why = Compruebe que la dirección esté completa o vuelva a empezar desde la lista de museos.
+busy = La tienda está saturada
+busy-why = Esta página volverá a intentarlo automáticamente en unos segundos.
+nothing-taken = No se ha realizado ninguna operación
+nothing-taken-why = La tienda está saturada. Espere un momento y vuelva a intentarlo.
+unknown = Aún no lo sabemos
+unknown-why = La tienda no ha respondido a tiempo. Vuelva a intentarlo: nada se hará dos veces.
+try-again = Reintentar
+status-busy = No se ha realizado ninguna operación. La tienda está saturada y lo estamos intentando de nuevo.
+status-unknown = Aún no sabemos si ha funcionado y lo estamos comprobando de nuevo.
+status-offline = Se ha perdido la conexión. Continuaremos en cuanto se restablezca.
+status-again = La tienda no responde. Pulse de nuevo el botón: nada se hará dos veces.
+
+## The hold
+
+title-held = Sus plazas están reservadas: pague ahora
+yours-for = Reservado durante
+held-until = Reservado hasta las { $time }.
+strip =
+    { $count ->
+        [one] Tiene { $count } entrada reservada hasta las { $time }.
+       *[other] Tiene { $count } entradas reservadas hasta las { $time }.
+    }
+more-time = Más tiempo
+release = Liberar
+extended = Tiene más tiempo.
+minutes-left =
+    { $minutes ->
+        [one] Queda { $minutes } minuto.
+       *[other] Quedan { $minutes } minutos.
+    }
+with-tax = incluye { $tax } de impuestos
+email = Correo electrónico
+email-why = Con él y su número de reserva podrá recuperar sus entradas.
+email-stored = Ya tenemos su dirección. Introduzca otra solo si desea cambiarla.
+email-wrong = Introduzca una dirección de correo como ana@example.org.
+pay = Pagar { $amount }
+confirm = Confirmar
+terms-apply = Se aplican las { $terms } del museo.
+terms-link = condiciones
+not-paid-yet = Aún no hemos recibido el pago. Sus plazas siguen reservadas.
+note-no-more-time = El tiempo no se puede ampliar de nuevo.
+note-no-provider = Esta tienda no puede aceptar pagos en este momento. Compre sus entradas en el museo.
+note-payment-refused = No se ha podido iniciar el pago. No se ha cobrado nada. Vuelva a intentarlo.
+to-payment = Continuar con el pago
+asking-bank = Estamos consultando al banco
+do-not-pay-again = No vuelva a pagar
+issuing = Estamos emitiendo sus entradas
+page-updates = Esta página mostrará sus entradas en cuanto estén listas.
+look-again = Volver a comprobar
+time-over = Se ha agotado el tiempo
+nothing-charged = No se ha cobrado nada
+places-gone = Las plazas ya se habían agotado
+money-returns = Le devolveremos su dinero
+hold-again = Reservar lo mismo de nuevo
+
+## Tickets
+
+title-own-tickets = Sus entradas: { $when }
+your-tickets = Sus entradas
+booking = Reserva
+code-of = Código de la entrada { $number }
+number-of = { $number } de { $count }
+used = usada
+no-code = Esta entrada no tiene código. Indique su número de reserva en el acceso.
+add-to-calendar = Añadir al calendario
+print = Imprimir
+what-next = Próximos pasos
+come-at-time = Le esperamos el { $day } a las { $time }. Lugar: { $place }.
+come-on-day = Le esperamos el { $day }, a cualquier hora dentro del horario de apertura. Lugar: { $place }.
+show-codes = Muestre cada código en el acceso.
+keep-page = Guarde esta página en favoritos o imprímala, y no comparta su enlace.
+keep-page-or-find = Guarde esta página en favoritos y anote su número de reserva. Con el número y su correo electrónico podrá recuperar las entradas.
+change-of-plan = Cambio de planes
+terms-of-change = Hasta el { $until }, puede elegir otra hora u obtener un reembolso de { $amount }.
+terms-of-change-free = Hasta el { $until }, puede elegir otra hora o cancelar.
+note-too-late = Estas entradas ya no se pueden cambiar ni cancelar aquí.
+change = Cambiar
+cancel = Cancelar
+refund-pending = Su reembolso de { $amount } está en camino. Puede tardar unos días.
+refund-done = Le hemos devuelto { $amount }.
+refund-failed = No se ha podido devolver el importe de { $amount }. Póngase en contacto con el museo e indique su número de reserva.
+
+## Change and cancel
+
+change-visit = Cambie su visita
+price-next = La página siguiente muestra el coste del cambio. Hasta entonces, sus entradas siguen igual.
+check-change = Revisar el cambio
+before = Ahora
+after = Nuevo
+new-codes = Las entradas cambiadas reciben códigos nuevos y los anteriores dejan de funcionar.
+change-free = Cambiar sin coste
+change-and-pay = Cambiar y pagar { $amount }
+change-with-refund = Cambiar y recuperar { $amount }
+change-nothing = Ya tiene estas entradas. Elija otra hora u otras personas.
+change-sold-out = No hay plazas suficientes a esta hora. Sus entradas no han cambiado. Elija otra hora.
+change-refused = El museo no puede hacer este cambio. Sus entradas no han cambiado.
+note-changed = Sus entradas se han cambiado. Use los códigos de esta página.
+exchange-running = Estamos cambiando sus entradas. No vuelva a pagar: esta página se actualiza sola.
+exchange-unpaid = Su cambio aún no está pagado. Pague antes del { $until }; de lo contrario, las entradas de abajo seguirán igual.
+exchange-failed = Su último cambio no se ha realizado. Si pagó por él, le devolveremos el importe. Las entradas de abajo son válidas.
+cancel-question = ¿Desea cancelar sus entradas?
+cancel-why = Los códigos dejarán de funcionar y las plazas volverán a ponerse a la venta.
+cancel-with-refund = Cancelar y recuperar { $amount }
+cancel-free = Cancelar las entradas
+keep-tickets = Conservar las entradas
+note-cancel-refused = No se han podido cancelar las entradas: la visita ha comenzado, se ha usado una entrada o hay un cambio en curso.
+note-partly-cancelled = Algunas de sus entradas se han cancelado. El museo ha rechazado cancelar las de abajo.
+cancelled = Reserva cancelada
+cancelled-why = Estas entradas ya no son válidas.
+
+## Lost tickets
+
+lookup = Recuperar sus entradas
+lookup-why = Introduzca su número de reserva y el correo electrónico que indicó al pagar.
+reference = Número de reserva
+reference-hint = Por ejemplo, TIDES-7QK2-M9.
+lookup-button = Ver mis entradas
+lookup-nothing = No hay ninguna reserva con este número y este correo electrónico. Compruebe ambos o consulte al museo.
+lookup-wait =
+    { $minutes ->
+        [one] Demasiados intentos. Vuelva a intentarlo dentro de { $minutes } minuto.
+       *[other] Demasiados intentos. Vuelva a intentarlo dentro de { $minutes } minutos.
+    }
+return-expired = Este enlace de la página de pago ha caducado. Esto no afecta a sus entradas.

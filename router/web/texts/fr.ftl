@@ -1,0 +1,347 @@
+# The shop's texts in French, with the same ids and variables as en.ftl.
+
+## Formats
+
+list-separator = {", "}
+day-and-time = { $day } à { $time }
+money-with-symbol = { $amount }{"\u00A0"}{ $symbol }
+money-with-code = { $amount }{"\u00A0"}{ $code }
+free = gratuit
+weekday-letters = lun. mar. mer. jeu. ven. sam. dim.
+
+## Every page
+
+skip = Aller au contenu
+shop = Billetterie
+all-museums = Tous les musées
+terms = Conditions de vente
+privacy = Confidentialité
+imprint = Mentions légales
+continue = Continuer
+mistakes = Veuillez vérifier ces points
+
+## The list of museums
+
+museums = Musées
+title-tickets = { $name } : billets
+choose-one-of =
+    { $count ->
+        [1] Billets
+       *[other] Choisissez parmi { $count } musées
+    }
+choose-museum = Choisissez un musée
+no-museums = Aucun musée trouvé
+search-label = Nom ou ville
+search = Rechercher
+more-museums = Plus de musées
+passes = Plusieurs musées, un seul billet
+open-until = Ouvert jusqu’à { $time }
+open-now = Ouvert
+always-open = Toujours ouvert
+opens-at = Ouvre à { $time }
+opens-on = Ouvre { $day }
+closed-now = Fermé
+
+## A museum
+
+tickets = Billets
+opening-hours = Horaires d’ouverture
+address = Adresse
+weekday-range = du { $first } au { $last }
+closed-all-day = fermé
+all-day = toute la journée
+on-sale-from = En vente à partir du { $when }.
+not-on-sale = Pas encore en vente
+sale-begins = La vente commence le { $when }, heure locale ({ $city }).
+sale-reloads = Cette page affichera alors les billets automatiquement.
+
+## Day, people and time
+
+title-form = { $name } : jour, personnes, heure
+day = Jour
+day-at = Jour : { $museum }
+choose-day = Choisissez un jour
+museum-count =
+    { $count ->
+        [one] { $count } musée
+       *[other] { $count } musées
+    }
+people = Personnes
+nobody = Personne pour l’instant
+more-units = Autres tarifs
+fewer = Moins : { $unit }
+more = Plus : { $unit }
+ages =
+    { $max ->
+        [one] De { $min } à { $max } an
+       *[other] De { $min } à { $max } ans
+    }
+ages-from =
+    { $min ->
+        [one] À partir de { $min } an
+       *[other] À partir de { $min } ans
+    }
+ages-up-to =
+    { $max ->
+        [one] Jusqu’à { $max } an
+       *[other] Jusqu’à { $max } ans
+    }
+persons = Pour { $count } personnes
+with-proof = sur justificatif
+claim = Code d’adhérent
+time = Heure
+time-at = Heure : { $museum }
+time-in = { $time } ({ $city })
+times-of = Heure locale : { $city }
+morning = Matin
+afternoon = Après-midi
+evening = Soir
+after-midnight = Après minuit
+no-times = Aucun horaire n’est disponible ce jour-là. Veuillez choisir un autre jour.
+no-days = Aucun jour n’est disponible ce mois-ci.
+time-gone = L’horaire choisi est désormais complet. Veuillez en choisir un autre.
+total = Total
+hold-for =
+    { $minutes ->
+        [one] Réserver pendant { $minutes } minute
+       *[other] Réserver pendant { $minutes } minutes
+    }
+pay-next = Vous paierez à la page suivante. Rien n’est débité d’ici là.
+check-order = Vérifiez votre commande
+
+## States of days and times. A cell has room for about seven letters.
+
+few = limité
+full = complet
+closed = fermé
+later = bientôt
+above = en haut
+yours = réservé
+places-left = reste { $count }
+
+## Ticket types that the catalogue gives no name. The ids end with a unit's id or type.
+
+unit-adult = Adulte
+unit-youth = Jeune
+unit-child = Enfant
+unit-infant = Tout-petit
+unit-family = Famille
+unit-senior = Senior
+unit-student = Étudiant
+unit-military = Militaire
+unit-member = Adhérent
+unit-companion = Accompagnateur
+count-adult =
+    { $count ->
+        [one] { $count } adulte
+       *[other] { $count } adultes
+    }
+count-youth =
+    { $count ->
+        [one] { $count } jeune
+       *[other] { $count } jeunes
+    }
+count-child =
+    { $count ->
+        [one] { $count } enfant
+       *[other] { $count } enfants
+    }
+count-infant =
+    { $count ->
+        [one] { $count } tout-petit
+       *[other] { $count } tout-petits
+    }
+count-family =
+    { $count ->
+        [one] { $count } famille
+       *[other] { $count } familles
+    }
+count-senior =
+    { $count ->
+        [one] { $count } senior
+       *[other] { $count } seniors
+    }
+count-student =
+    { $count ->
+        [one] { $count } étudiant
+       *[other] { $count } étudiants
+    }
+count-military =
+    { $count ->
+        [one] { $count } militaire
+       *[other] { $count } militaires
+    }
+count-member =
+    { $count ->
+        [one] { $count } adhérent
+       *[other] { $count } adhérents
+    }
+count-companion =
+    { $count ->
+        [one] { $count } accompagnateur
+       *[other] { $count } accompagnateurs
+    }
+named-count = { $count } × { $name }
+
+## Mistakes and refusals
+
+choose-time = Choisissez un horaire.
+not-a-number = { $unit } : saisissez un nombre entier.
+too-many-of = { $unit } : { $max } au maximum par commande.
+not-accompanied = { $unit } : uniquement avec l’un de ces billets : { $others }.
+claim-missing = { $unit } : saisissez votre code d’adhérent.
+claim-wrong = Le code d’adhérent est incorrect, a expiré ou concerne un autre musée.
+too-many =
+    { $max ->
+        [one] Choisissez au maximum { $max } billet.
+       *[other] Choisissez au maximum { $max } billets.
+    }
+too-few =
+    { $min ->
+        [one] Choisissez au moins un billet.
+       *[other] Choisissez au moins { $min } billets.
+    }
+refused = Le musée ne peut pas vendre ces billets ensemble. Rien n’a été débité.
+sold-out = Le créneau de { $time } est complet
+only-left =
+    { $count ->
+        [one] Il ne reste que { $count } place à { $time }
+       *[other] Il ne reste que { $count } places à { $time }
+    }
+not-available = Le créneau de { $time } n’est plus disponible
+choose-these = Choisissez l’un de ces horaires
+sold-out-why = Les dernières places sont parties pendant que vous faisiez votre choix. Rien n’a été débité.
+not-available-why = Ce créneau a déjà commencé ou le musée l’a fermé. Rien n’a été débité.
+choose-other-time = Choisir un autre horaire
+no-other-time = { $what }, et aucun autre horaire de ce jour n’a assez de places. Choisissez un autre jour.
+change-else = Ou modifiez autre chose
+all-times = Tous les horaires du jour
+
+## The shop does not answer
+
+not-found = Cette page n’existe pas
+not-found-why = Vérifiez que l’adresse est complète ou repartez de la liste des musées.
+busy = La billetterie est très sollicitée
+busy-why = Cette page réessaiera automatiquement dans quelques secondes.
+nothing-taken = Aucune opération n’a été effectuée
+nothing-taken-why = La billetterie est très sollicitée. Veuillez patienter un instant, puis réessayer.
+unknown = Nous ne savons pas encore
+unknown-why = La billetterie n’a pas répondu à temps. Veuillez réessayer : rien ne sera fait en double.
+try-again = Réessayer
+status-busy = Aucune opération n’a été effectuée. La billetterie est très sollicitée, nous réessayons.
+status-unknown = Nous ne savons pas encore si l’opération a abouti et vérifions à nouveau.
+status-offline = La connexion est perdue. Nous reprendrons dès son retour.
+status-again = La billetterie ne répond pas. Veuillez appuyer à nouveau sur le bouton : rien ne sera fait en double.
+
+## The hold
+
+title-held = Vos places sont réservées : payez maintenant
+yours-for = Réservé pendant
+held-until = Réservé jusqu’à { $time }.
+strip =
+    { $count ->
+        [one] Vous avez { $count } billet réservé jusqu’à { $time }.
+       *[other] Vous avez { $count } billets réservés jusqu’à { $time }.
+    }
+more-time = Plus de temps
+release = Libérer
+extended = Vous avez plus de temps.
+minutes-left =
+    { $minutes ->
+        [one] Il reste { $minutes } minute.
+       *[other] Il reste { $minutes } minutes.
+    }
+with-tax = dont { $tax } de taxes
+email = Adresse e-mail
+email-why = Avec votre numéro de réservation, elle vous permet de retrouver vos billets.
+email-stored = Nous avons votre adresse. N’en saisissez une que pour la modifier.
+email-wrong = Saisissez une adresse e-mail comme ana@example.org.
+pay = Payer { $amount }
+confirm = Confirmer
+terms-apply = Les { $terms } du musée s’appliquent.
+terms-link = conditions de vente
+not-paid-yet = Nous n’avons pas encore reçu de paiement. Vos places sont toujours réservées.
+note-no-more-time = Le délai ne peut plus être prolongé.
+note-no-provider = Cette billetterie ne peut pas accepter de paiement pour le moment. Veuillez acheter vos billets au musée.
+note-payment-refused = Le paiement n’a pas pu être lancé. Rien n’a été débité. Veuillez réessayer.
+to-payment = Passer au paiement
+asking-bank = Nous interrogeons la banque
+do-not-pay-again = Ne payez pas une seconde fois
+issuing = Nous émettons vos billets
+page-updates = Cette page affichera vos billets dès qu’ils seront prêts.
+look-again = Vérifier à nouveau
+time-over = Le délai est écoulé
+nothing-charged = Rien n’a été débité
+places-gone = Les places n’étaient plus disponibles
+money-returns = Nous vous remboursons
+hold-again = Refaire la même réservation
+
+## Tickets
+
+title-own-tickets = Vos billets : { $when }
+your-tickets = Vos billets
+booking = Réservation
+code-of = Code du billet { $number }
+number-of = { $number } sur { $count }
+used = utilisé
+no-code = Ce billet n’a pas de code. Indiquez votre numéro de réservation à l’entrée.
+add-to-calendar = Ajouter au calendrier
+print = Imprimer
+what-next = Et ensuite ?
+come-at-time = Présentez-vous le { $day } à { $time }. Lieu : { $place }.
+come-on-day = Présentez-vous le { $day }, quand vous le souhaitez pendant les heures d’ouverture. Lieu : { $place }.
+show-codes = Présentez chaque code à l’entrée.
+keep-page = Ajoutez cette page à vos favoris ou imprimez-la, et ne partagez pas son adresse.
+keep-page-or-find = Ajoutez cette page à vos favoris et notez votre numéro de réservation. Ce numéro et votre adresse e-mail vous permettent de retrouver les billets.
+change-of-plan = Changement de programme
+terms-of-change = Jusqu’au { $until }, vous pouvez choisir un autre horaire ou obtenir un remboursement de { $amount }.
+terms-of-change-free = Jusqu’au { $until }, vous pouvez choisir un autre horaire ou annuler.
+note-too-late = Ces billets ne peuvent plus être modifiés ni annulés ici.
+change = Modifier
+cancel = Annuler
+refund-pending = Votre remboursement de { $amount } est en cours. Cela peut prendre quelques jours.
+refund-done = Nous vous avons remboursé { $amount }.
+refund-failed = Le remboursement de { $amount } a échoué. Veuillez contacter le musée avec votre numéro de réservation.
+
+## Change and cancel
+
+change-visit = Modifier votre visite
+price-next = La page suivante indique le coût de la modification. D’ici là, vos billets restent inchangés.
+check-change = Vérifier la modification
+before = Actuellement
+after = Nouveau
+new-codes = Les billets modifiés reçoivent de nouveaux codes, et les anciens ne fonctionnent plus.
+change-free = Modifier sans frais
+change-and-pay = Modifier et payer { $amount }
+change-with-refund = Modifier et récupérer { $amount }
+change-nothing = Vous avez déjà ces billets. Choisissez un autre horaire ou d’autres personnes.
+change-sold-out = Il n’y a pas assez de places à cet horaire. Vos billets sont inchangés. Choisissez un autre horaire.
+change-refused = Le musée ne peut pas effectuer cette modification. Vos billets sont inchangés.
+note-changed = Vos billets ont été modifiés. Utilisez les codes de cette page.
+exchange-running = Nous modifions vos billets. Ne payez pas une seconde fois : cette page s’actualise automatiquement.
+exchange-unpaid = Votre modification n’est pas encore payée. Payez avant le { $until }, sinon les billets ci-dessous resteront inchangés.
+exchange-failed = Votre dernière modification n’a pas été effectuée, et toute somme versée pour celle-ci vous est remboursée. Les billets ci-dessous sont valables.
+cancel-question = Annuler vos billets ?
+cancel-why = Leurs codes ne fonctionneront plus et les places seront remises en vente.
+cancel-with-refund = Annuler et récupérer { $amount }
+cancel-free = Annuler les billets
+keep-tickets = Garder les billets
+note-cancel-refused = Les billets n’ont pas pu être annulés : la visite a commencé, un billet a été utilisé ou une modification est en cours.
+note-partly-cancelled = Certains de vos billets sont annulés. Le musée a refusé d’annuler ceux ci-dessous.
+cancelled = Réservation annulée
+cancelled-why = Ces billets ne sont plus valables.
+
+## Lost tickets
+
+lookup = Retrouver vos billets
+lookup-why = Saisissez votre numéro de réservation et l’adresse e-mail indiquée lors du paiement.
+reference = Numéro de réservation
+reference-hint = Par exemple : TIDES-7QK2-M9.
+lookup-button = Afficher mes billets
+lookup-nothing = Aucune réservation ne correspond à ce numéro et à cette adresse e-mail. Vérifiez-les ou contactez le musée.
+lookup-wait =
+    { $minutes ->
+        [one] Trop de tentatives. Réessayez dans { $minutes } minute.
+       *[other] Trop de tentatives. Réessayez dans { $minutes } minutes.
+    }
+return-expired = Ce lien de la page de paiement a expiré. Cela n’a aucun effet sur vos billets.

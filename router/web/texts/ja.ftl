@@ -1,0 +1,263 @@
+# The shop's texts in Japanese, with the same ids and variables as en.ftl.
+
+## Formats
+
+list-separator = 、
+day-and-time = { $day } { $time }
+money-with-symbol = { $symbol }{ $amount }
+money-with-code = { $code }{"\u00A0"}{ $amount }
+free = 無料
+weekday-letters = 月 火 水 木 金 土 日
+
+## Every page
+
+skip = 本文へ移動
+shop = チケット販売
+all-museums = ミュージアム一覧
+terms = 利用規約
+privacy = プライバシー
+imprint = 運営者情報
+continue = 次へ
+mistakes = 入力内容をご確認ください
+
+## The list of museums
+
+museums = ミュージアム
+title-tickets = { $name }：チケット
+choose-one-of =
+    { $count ->
+        [1] チケット
+       *[other] { $count }館からお選びください
+    }
+choose-museum = ミュージアムをお選びください
+no-museums = ミュージアムが見つかりません
+search-label = 名称または都市名
+search = 検索
+more-museums = さらに表示
+passes = 複数館の共通チケット
+open-until = { $time }まで開館
+open-now = 開館中
+always-open = 24時間開館
+opens-at = { $time }に開館
+opens-on = 次の開館：{ $day }
+closed-now = 休館中
+
+## A museum
+
+tickets = チケット
+opening-hours = 開館時間
+address = 所在地
+weekday-range = { $first }～{ $last }
+closed-all-day = 休館
+all-day = 終日
+on-sale-from = { $when }から販売します。
+not-on-sale = 販売開始前です
+sale-begins = 販売開始は{ $when }（{ $city }の現地時間）です。
+sale-reloads = 販売が始まると、このページに自動でチケットが表示されます。
+
+## Day, people and time
+
+title-form = { $name }：日付・人数・時間
+day = 日付
+day-at = 日付：{ $museum }
+choose-day = 日付をお選びください
+museum-count = { $count }館
+people = 人数
+nobody = 未選択
+more-units = その他の券種
+fewer = 減らす：{ $unit }
+more = 増やす：{ $unit }
+ages = { $min }～{ $max }歳
+ages-from = { $min }歳以上
+ages-up-to = { $max }歳以下
+persons = { $count }名用
+with-proof = 要証明書
+claim = 会員コード
+time = 時間
+time-at = 時間：{ $museum }
+time-in = { $time }（{ $city }時間）
+times-of = { $city }の現地時間
+morning = 午前
+afternoon = 午後
+evening = 夜
+after-midnight = 深夜0時以降
+no-times = この日は空きがありません。別の日をお選びください。
+no-days = この月は空きのある日がありません。
+time-gone = お選びの時間はただいま完売しました。別の時間をお選びください。
+total = 合計
+hold-for = { $minutes }分間確保する
+pay-next = お支払いは次のページです。それまで料金はかかりません。
+check-order = ご注文内容の確認
+
+## States of days and times. A cell has room for about seven letters.
+
+few = わずか
+full = 完売
+closed = 休み
+later = 発売前
+above = 上記
+yours = 予約済
+places-left = 残り{ $count }
+
+## Ticket types that the catalogue gives no name. The ids end with a unit's id or type.
+
+unit-adult = 大人
+unit-youth = ユース
+unit-child = 子ども
+unit-infant = 乳幼児
+unit-family = ファミリー
+unit-senior = シニア
+unit-student = 学生
+unit-military = 軍関係者
+unit-member = 会員
+unit-companion = 付き添い
+count-adult = 大人{ $count }名
+count-youth = ユース{ $count }名
+count-child = 子ども{ $count }名
+count-infant = 乳幼児{ $count }名
+count-family = ファミリー{ $count }組
+count-senior = シニア{ $count }名
+count-student = 学生{ $count }名
+count-military = 軍関係者{ $count }名
+count-member = 会員{ $count }名
+count-companion = 付き添い{ $count }名
+named-count = { $count } × { $name }
+
+## Mistakes and refusals
+
+choose-time = 時間をお選びください。
+not-a-number = { $unit }：整数を入力してください。
+too-many-of = { $unit }：1回のご注文につき{ $max }枚までです。
+not-accompanied = { $unit }：次のいずれかと一緒にお選びください（{ $others }）。
+claim-missing = { $unit }：会員コードを入力してください。
+claim-wrong = 会員コードが正しくないか、有効期限切れ、または別のミュージアムのものです。
+too-many = チケットは{ $max }枚までお選びいただけます。
+too-few = チケットを{ $min }枚以上お選びください。
+refused = この組み合わせのチケットは販売できません。料金は発生していません。
+sold-out = { $time }は完売しました
+only-left = { $time }は残り{ $count }名分のみです
+not-available = { $time }は受付を終了しました
+choose-these = こちらからお選びください
+sold-out-why = お選びいただいている間に残りの枠が埋まりました。料金は発生していません。
+not-available-why = この時間はすでに始まっているか、ミュージアムが受付を停止しました。料金は発生していません。
+choose-other-time = 別の時間を選ぶ
+no-other-time = { $what }。この日はほかの時間にも十分な空きがありません。別の日をお選びください。
+change-else = ほかの条件を変更する
+all-times = この日のすべての時間
+
+## The shop does not answer
+
+not-found = ページが見つかりません
+not-found-why = URLが途中で切れていないかご確認いただくか、ミュージアム一覧からやり直してください。
+busy = ただいま混み合っています
+busy-why = 数秒後に自動で再読み込みします。
+nothing-taken = お手続きは行われていません
+nothing-taken-why = ただいま混み合っています。少し待ってからもう一度お試しください。
+unknown = 結果をまだ確認できていません
+unknown-why = 時間内に応答がありませんでした。もう一度お試しください。二重に処理されることはありません。
+try-again = もう一度試す
+status-busy = お手続きは行われていません。混み合っているため、再試行しています。
+status-unknown = 完了したかどうかまだ分からないため、再確認しています。
+status-offline = 接続が切れました。復旧しだい再開します。
+status-again = 応答がありません。もう一度ボタンを押してください。二重に処理されることはありません。
+
+## The hold
+
+title-held = チケットを確保しました：お支払いください
+yours-for = 確保の残り時間
+held-until = { $time }まで確保しています。
+strip = チケット{ $count }枚を{ $time }まで確保しています。
+more-time = 時間を延長
+release = 確保を解除
+extended = 時間を延長しました。
+minutes-left = 残り{ $minutes }分です。
+with-tax = うち税額{ $tax }
+email = メールアドレス
+email-why = メールアドレスと予約番号で、チケットを再表示できます。
+email-stored = メールアドレスは登録済みです。変更する場合のみ入力してください。
+email-wrong = ana@example.org のような形式でメールアドレスを入力してください。
+pay = { $amount }を支払う
+confirm = 確定する
+terms-apply = ミュージアムの{ $terms }が適用されます。
+terms-link = 利用規約
+not-paid-yet = お支払いをまだ確認できていません。チケットは引き続き確保しています。
+note-no-more-time = これ以上は延長できません。
+note-no-provider = 現在、オンラインでのお支払いはご利用いただけません。ミュージアムの窓口でお買い求めください。
+note-payment-refused = お支払いを開始できませんでした。料金は発生していません。もう一度お試しください。
+to-payment = お支払いへ進む
+asking-bank = お支払いを確認しています
+do-not-pay-again = 再度のお支払いはしないでください
+issuing = チケットを発行しています
+page-updates = 準備ができしだい、このページにチケットが表示されます。
+look-again = 再確認する
+time-over = 確保時間が終了しました
+nothing-charged = 料金は発生していません
+places-gone = 空きがなくなりました
+money-returns = 代金は返金いたします
+hold-again = 同じ内容でもう一度確保する
+
+## Tickets
+
+title-own-tickets = ご予約のチケット：{ $when }
+your-tickets = ご予約のチケット
+booking = 予約番号
+code-of = チケット{ $number }のコード
+number-of = { $count }枚中{ $number }枚目
+used = 使用済み
+no-code = このチケットにはコードがありません。入口で予約番号をお伝えください。
+add-to-calendar = カレンダーに追加
+print = 印刷
+what-next = ご来館の流れ
+come-at-time = { $day }の{ $time }に、{ $place }へお越しください。
+come-on-day = { $day }の開館時間内に、{ $place }へお越しください。
+show-codes = 入口でそれぞれのコードをご提示ください。
+keep-page = このページをブックマークするか印刷してください。URLはほかの人に教えないでください。
+keep-page-or-find = このページをブックマークし、予約番号をお控えください。予約番号とメールアドレスでチケットを再表示できます。
+change-of-plan = ご予定の変更
+terms-of-change = { $until }まで、日時の変更または{ $amount }の払い戻しができます。
+terms-of-change-free = { $until }まで、日時の変更またはキャンセルができます。
+note-too-late = このチケットは、こちらでの変更・キャンセルの受付を終了しました。
+change = 変更
+cancel = キャンセル
+refund-pending = { $amount }の返金手続き中です。数日かかる場合があります。
+refund-done = { $amount }を返金しました。
+refund-failed = { $amount }を返金できませんでした。予約番号を添えてミュージアムにお問い合わせください。
+
+## Change and cancel
+
+change-visit = ご予約の変更
+price-next = 変更にかかる料金は次のページに表示されます。それまでチケットは変更されません。
+check-change = 変更内容の確認
+before = 変更前
+after = 変更後
+new-codes = 変更したチケットには新しいコードが発行され、以前のコードは使えなくなります。
+change-free = 無料で変更する
+change-and-pay = 変更して{ $amount }を支払う
+change-with-refund = 変更して{ $amount }の返金を受ける
+change-nothing = 現在のチケットと同じ内容です。時間または人数を変更してください。
+change-sold-out = この時間は空きが足りません。チケットは変更されていません。別の時間をお選びください。
+change-refused = この変更はお受けできません。チケットは変更されていません。
+note-changed = チケットを変更しました。このページのコードをお使いください。
+exchange-running = チケットを変更しています。再度のお支払いはしないでください。このページは自動で更新されます。
+exchange-unpaid = 変更のお支払いがまだ済んでいません。{ $until }までにお支払いがない場合、下のチケットは変更されません。
+exchange-failed = 前回の変更は行われませんでした。変更分のお支払いがあれば返金いたします。下のチケットは有効です。
+cancel-question = チケットをキャンセルしますか？
+cancel-why = コードは使えなくなり、ご予約の枠は再び販売されます。
+cancel-with-refund = キャンセルして{ $amount }の返金を受ける
+cancel-free = チケットをキャンセルする
+keep-tickets = キャンセルしない
+note-cancel-refused = キャンセルできませんでした。入場時間を過ぎているか、使用済みのチケットがあるか、変更の手続き中です。
+note-partly-cancelled = 一部のチケットをキャンセルしました。下のチケットは、ミュージアムがキャンセルを受け付けませんでした。
+cancelled = キャンセル済み
+cancelled-why = このチケットはご利用いただけません。
+
+## Lost tickets
+
+lookup = 予約済みチケットを探す
+lookup-why = 予約番号と、お支払い時に登録したメールアドレスを入力してください。
+reference = 予約番号
+reference-hint = 例：TIDES-7QK2-M9
+lookup-button = チケットを表示する
+lookup-nothing = この予約番号とメールアドレスに一致するご予約はありません。両方をご確認いただくか、ミュージアムにお問い合わせください。
+lookup-wait = 試行回数が上限を超えました。{ $minutes }分後にもう一度お試しください。
+return-expired = お支払いページからのこのリンクは有効期限が切れています。チケットには影響ありません。

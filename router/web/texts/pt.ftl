@@ -1,0 +1,351 @@
+# The shop's texts in European Portuguese, with the same ids and variables as en.ftl.
+
+## Formats
+
+list-separator = {", "}
+day-and-time = { $day }, às { $time }
+money-with-symbol = { $amount }{"\u00A0"}{ $symbol }
+money-with-code = { $amount }{"\u00A0"}{ $code }
+free = grátis
+weekday-letters = seg ter qua qui sex sáb dom
+
+## Every page
+
+skip = Saltar para o conteúdo
+shop = Bilheteira
+all-museums = Todos os museus
+terms = Condições
+privacy = Privacidade
+imprint = Informação legal
+continue = Continuar
+mistakes = Verifique estes dados
+
+## The list of museums
+
+museums = Museus
+title-tickets = { $name }: bilhetes
+choose-one-of =
+    { $count ->
+        [1] Bilhetes
+       *[other] Escolha um dos { $count }
+    }
+choose-museum = Escolha um museu
+no-museums = Nenhum museu encontrado
+search-label = Nome ou cidade
+search = Pesquisar
+more-museums = Mais museus
+passes = Vários museus, um só bilhete
+open-until = Aberto até às { $time }
+open-now = Aberto
+always-open = Sempre aberto
+opens-at = Abre às { $time }
+opens-on = Abre { $day }
+closed-now = Fechado
+
+## A museum
+
+tickets = Bilhetes
+opening-hours = Horário
+address = Morada
+weekday-range = de { $first } a { $last }
+closed-all-day = encerrado
+all-day = todo o dia
+on-sale-from = Início da venda: { $when }.
+not-on-sale = Ainda não está à venda
+sale-begins = Início da venda: { $when }, hora local ({ $city }).
+sale-reloads = Nessa altura, esta página mostra os bilhetes automaticamente.
+
+## Day, people and time
+
+title-form = { $name }: dia, pessoas, hora
+day = Dia
+day-at = Dia: { $museum }
+choose-day = Escolha um dia
+museum-count =
+    { $count ->
+        [one] { $count } museu
+       *[other] { $count } museus
+    }
+people = Pessoas
+nobody = Ainda ninguém
+more-units = Mais tipos de bilhete
+fewer = Menos: { $unit }
+more = Mais: { $unit }
+ages =
+    { $max ->
+        [one] De { $min } a { $max } ano
+       *[other] De { $min } a { $max } anos
+    }
+ages-from =
+    { $min ->
+        [one] A partir de { $min } ano
+       *[other] A partir dos { $min } anos
+    }
+ages-up-to =
+    { $max ->
+        [one] Até { $max } ano
+       *[other] Até aos { $max } anos
+    }
+persons = Para { $count } pessoas
+with-proof = com comprovativo
+claim = Código de membro
+time = Hora
+time-at = Hora: { $museum }
+time-in = { $time } ({ $city })
+times-of = Hora local: { $city }
+morning = Manhã
+afternoon = Tarde
+evening = Noite
+after-midnight = Madrugada
+no-times = Não há horários disponíveis neste dia. Escolha outro dia.
+no-days = Não há dias disponíveis neste mês.
+time-gone = O horário que escolheu acabou de esgotar. Escolha outro.
+total = Total
+hold-for =
+    { $minutes ->
+        [one] Reservar durante { $minutes } minuto
+       *[other] Reservar durante { $minutes } minutos
+    }
+pay-next = O pagamento é feito na página seguinte. Até lá, nada é cobrado.
+check-order = Verifique o seu pedido
+
+## States of days and times. A cell has room for about seven letters.
+
+few = poucos
+full = lotado
+closed = fechado
+later = a abrir
+above = acima
+yours = o seu
+places-left =
+    { $count ->
+        [one] { $count } vaga
+       *[other] { $count } vagas
+    }
+
+## Ticket types that the catalogue gives no name. The ids end with a unit's id or type.
+
+unit-adult = Adulto
+unit-youth = Jovem
+unit-child = Criança
+unit-infant = Bebé
+unit-family = Família
+unit-senior = Sénior
+unit-student = Estudante
+unit-military = Militar
+unit-member = Membro
+unit-companion = Acompanhante
+count-adult =
+    { $count ->
+        [one] { $count } adulto
+       *[other] { $count } adultos
+    }
+count-youth =
+    { $count ->
+        [one] { $count } jovem
+       *[other] { $count } jovens
+    }
+count-child =
+    { $count ->
+        [one] { $count } criança
+       *[other] { $count } crianças
+    }
+count-infant =
+    { $count ->
+        [one] { $count } bebé
+       *[other] { $count } bebés
+    }
+count-family =
+    { $count ->
+        [one] { $count } família
+       *[other] { $count } famílias
+    }
+count-senior =
+    { $count ->
+        [one] { $count } sénior
+       *[other] { $count } seniores
+    }
+count-student =
+    { $count ->
+        [one] { $count } estudante
+       *[other] { $count } estudantes
+    }
+count-military =
+    { $count ->
+        [one] { $count } militar
+       *[other] { $count } militares
+    }
+count-member =
+    { $count ->
+        [one] { $count } membro
+       *[other] { $count } membros
+    }
+count-companion =
+    { $count ->
+        [one] { $count } acompanhante
+       *[other] { $count } acompanhantes
+    }
+named-count = { $count } × { $name }
+
+## Mistakes and refusals
+
+choose-time = Escolha um horário.
+not-a-number = { $unit }: introduza um número inteiro.
+too-many-of = { $unit }: no máximo { $max } por pedido.
+not-accompanied = { $unit }: apenas em conjunto com um destes bilhetes: { $others }.
+claim-missing = { $unit }: introduza o seu código de membro.
+claim-wrong = O código de membro está errado, expirou ou é de outro museu.
+too-many =
+    { $max ->
+        [one] Escolha no máximo { $max } bilhete.
+       *[other] Escolha no máximo { $max } bilhetes.
+    }
+too-few =
+    { $min ->
+        [one] Escolha pelo menos um bilhete.
+       *[other] Escolha pelo menos { $min } bilhetes.
+    }
+refused = O museu não pode vender estes bilhetes em conjunto. Nada foi cobrado.
+sold-out = { $time }: bilhetes esgotados
+only-left =
+    { $count ->
+        [one] { $time }: só resta { $count } lugar
+       *[other] { $time }: só restam { $count } lugares
+    }
+not-available = { $time }: já não está disponível
+choose-these = Escolha um destes horários
+sold-out-why = Os últimos lugares esgotaram enquanto escolhia. Nada foi cobrado.
+not-available-why = Este horário já começou ou foi encerrado pelo museu. Nada foi cobrado.
+choose-other-time = Escolher outro horário
+no-other-time = { $what }. Nenhum outro horário deste dia tem lugares suficientes. Escolha outro dia.
+change-else = Ou altere outra opção
+all-times = Todos os horários do dia
+
+## The shop does not answer
+
+not-found = Esta página não existe
+not-found-why = Verifique se o endereço está completo ou recomece pela lista de museus.
+busy = A bilheteira está sobrecarregada
+busy-why = Esta página volta a tentar automaticamente dentro de alguns segundos.
+nothing-taken = Não foi feita nenhuma operação
+nothing-taken-why = A bilheteira está sobrecarregada. Aguarde um momento e tente novamente.
+unknown = Ainda não sabemos
+unknown-why = A bilheteira não respondeu a tempo. Tente novamente: nada será feito em duplicado.
+try-again = Tentar novamente
+status-busy = Não foi feita nenhuma operação. A bilheteira está sobrecarregada e estamos a tentar novamente.
+status-unknown = Ainda não sabemos se resultou e estamos a verificar novamente.
+status-offline = A ligação foi perdida. Continuamos assim que for restabelecida.
+status-again = A bilheteira não responde. Carregue novamente no botão: nada será feito em duplicado.
+
+## The hold
+
+title-held = Os seus lugares estão reservados: pague agora
+yours-for = Reservado durante
+held-until = Reservado até às { $time }.
+strip =
+    { $count ->
+        [one] Tem { $count } bilhete reservado até às { $time }.
+       *[other] Tem { $count } bilhetes reservados até às { $time }.
+    }
+more-time = Mais tempo
+release = Libertar
+extended = Tem mais tempo.
+minutes-left =
+    { $minutes ->
+        [one] Falta { $minutes } minuto.
+       *[other] Faltam { $minutes } minutos.
+    }
+with-tax = inclui { $tax } de impostos
+email = Endereço de e-mail
+email-why = Com ele e o número de reserva, pode recuperar os seus bilhetes.
+email-stored = Já temos o seu endereço. Introduza outro apenas se o quiser alterar.
+email-wrong = Introduza um endereço de e-mail como ana@example.org.
+pay = Pagar { $amount }
+confirm = Confirmar
+terms-apply = Aplicam-se as { $terms } do museu.
+terms-link = condições
+not-paid-yet = Ainda não recebemos o pagamento. Os seus lugares continuam reservados.
+note-no-more-time = Não é possível voltar a prolongar o tempo.
+note-no-provider = De momento, esta bilheteira não pode aceitar pagamentos. Compre os seus bilhetes no museu.
+note-payment-refused = Não foi possível iniciar o pagamento. Nada foi cobrado. Tente novamente.
+to-payment = Seguir para o pagamento
+asking-bank = Estamos a consultar o banco
+do-not-pay-again = Não volte a pagar
+issuing = Estamos a emitir os seus bilhetes
+page-updates = Esta página mostra os seus bilhetes assim que estiverem prontos.
+look-again = Verificar novamente
+time-over = O seu tempo terminou
+nothing-charged = Nada foi cobrado
+places-gone = Os lugares já tinham esgotado
+money-returns = Vamos devolver-lhe o dinheiro
+hold-again = Repetir a reserva
+
+## Tickets
+
+title-own-tickets = Os seus bilhetes: { $when }
+your-tickets = Os seus bilhetes
+booking = Reserva
+code-of = Código do bilhete { $number }
+number-of = { $number } de { $count }
+used = utilizado
+no-code = Este bilhete não tem código. Indique o número de reserva à entrada.
+add-to-calendar = Adicionar ao calendário
+print = Imprimir
+what-next = Próximos passos
+come-at-time = A sua visita: { $day }, às { $time }. Local: { $place }.
+come-on-day = A sua visita: { $day }, a qualquer hora do horário de abertura. Local: { $place }.
+show-codes = Mostre cada código à entrada.
+keep-page = Guarde esta página nos favoritos ou imprima-a, e não partilhe o endereço.
+keep-page-or-find = Guarde esta página nos favoritos e anote o número de reserva. Com o número e o seu e-mail, pode recuperar os bilhetes.
+change-of-plan = Mudança de planos
+terms-of-change = Até { $until }, pode escolher outro horário ou receber { $amount } de volta.
+terms-of-change-free = Até { $until }, pode escolher outro horário ou cancelar.
+note-too-late = Estes bilhetes já não podem ser alterados nem cancelados aqui.
+change = Alterar
+cancel = Cancelar
+refund-pending = O seu reembolso de { $amount } está a caminho. Pode demorar alguns dias.
+refund-done = Devolvemos-lhe { $amount }.
+refund-failed = Não foi possível devolver { $amount }. Contacte o museu e indique o número de reserva.
+
+## Change and cancel
+
+change-visit = Alterar a sua visita
+price-next = A página seguinte mostra o custo da alteração. Até lá, os seus bilhetes ficam como estão.
+check-change = Verificar a alteração
+before = Atual
+after = Novo
+new-codes = Os bilhetes alterados recebem novos códigos e os antigos deixam de funcionar.
+change-free = Alterar sem custos
+change-and-pay = Alterar e pagar { $amount }
+change-with-refund = Alterar e receber { $amount } de volta
+change-nothing = Já tem estes bilhetes. Escolha outro horário ou outras pessoas.
+change-sold-out = Não há lugares suficientes neste horário. Os seus bilhetes não foram alterados. Escolha outro horário.
+change-refused = O museu não pode fazer esta alteração. Os seus bilhetes não foram alterados.
+note-changed = Os seus bilhetes foram alterados. Use os códigos desta página.
+exchange-running = Estamos a alterar os seus bilhetes. Não volte a pagar: esta página atualiza-se automaticamente.
+exchange-unpaid = A sua alteração ainda não está paga. Pague até { $until }; caso contrário, os bilhetes abaixo ficam como estão.
+exchange-failed = A sua última alteração não foi feita e qualquer valor pago por ela será devolvido. Os bilhetes abaixo são válidos.
+cancel-question = Cancelar os seus bilhetes?
+cancel-why = Os códigos deixam de funcionar e os lugares voltam a ficar à venda.
+cancel-with-refund = Cancelar e receber { $amount } de volta
+cancel-free = Cancelar os bilhetes
+keep-tickets = Manter os bilhetes
+note-cancel-refused = Não foi possível cancelar os bilhetes: a visita já começou, um bilhete foi utilizado ou há uma alteração em curso.
+note-partly-cancelled = Alguns dos seus bilhetes foram cancelados. O museu recusou cancelar os bilhetes abaixo.
+cancelled = Reserva cancelada
+cancelled-why = Estes bilhetes já não são válidos.
+
+## Lost tickets
+
+lookup = Recuperar os seus bilhetes
+lookup-why = Introduza o número de reserva e o endereço de e-mail que indicou ao pagar.
+reference = Número de reserva
+reference-hint = Por exemplo, TIDES-7QK2-M9.
+lookup-button = Ver os meus bilhetes
+lookup-nothing = Não há nenhuma reserva com este número e este endereço de e-mail. Verifique ambos ou contacte o museu.
+lookup-wait =
+    { $minutes ->
+        [one] Demasiadas tentativas. Tente novamente dentro de { $minutes } minuto.
+       *[other] Demasiadas tentativas. Tente novamente dentro de { $minutes } minutos.
+    }
+return-expired = Esta ligação da página de pagamento expirou. Os seus bilhetes não são afetados.
