@@ -11,6 +11,7 @@ mod availability_stream;
 mod browsers;
 mod contract;
 mod fake_cluster;
+mod gate_units;
 mod golden_script;
 mod http2;
 mod idempotency;
@@ -18,12 +19,14 @@ mod limits;
 mod load_balancers;
 mod memory;
 mod orders;
+mod pages;
 mod prober;
 mod qr;
 mod random_input;
 mod reports;
 mod route_coverage;
 mod scripted_provider;
+mod sessions;
 mod sockets;
 mod test_router;
 mod tls;
@@ -65,6 +68,9 @@ scripts! {
     cancel_some_lines
     catalogue_is_listed_and_paged
     catalogue_is_translated
+    cities_and_bundles_are_translated
+    days_show_what_can_be_booked
+    storefront_is_imported_and_shown
     staff_read_the_event_feed
     cluster_errors_say_what_to_do
     counter_takes_cash
@@ -100,9 +106,15 @@ scripts! {
     buyer_does_not_pay
     orders_are_cancelled_and_refunded
     orders_are_exchanged
+    orders_are_extended
+    orders_are_found_by_their_contact
+    orders_show_what_a_change_costs
     staff_look_after_orders
     statement_is_compared_with_orders
     payment_webhooks_are_signed
     provider_fails
     orders_need_an_upgraded_cluster
+    staff_sign_in_with_a_token
+    gates_sign_in_with_a_link
+    gates_see_units_and_let_in_anyway
 }
