@@ -21,6 +21,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) struct Ready {
     pub(crate) router: String,
     token: String,
+    shop: String,
+    gate: String,
     nodes: Vec<ReadyNode>,
     routers: Vec<ReadyRouter>,
     payment_provider: ReadyPaymentProvider,
@@ -249,6 +251,65 @@ async fn the_demo_books_survives_a_killed_node_and_leaves_nothing() {
     assert_eq!(leftovers(&healed), Vec::<String>::new(), "{}", demo.printed());
     assert!(!demo.ready_file.exists(), "the demo must delete its ready file");
     assert!(!ready.token.is_empty() && demo.printed().contains(&ready.token));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_link_of_the_demo_signs_one_gate_in_at_every_router_until_it_is_revoked() {
+    let _machine = cluster::lock_machine().await;
+    let mut demo = Demo::start(&["--nodes", "1", "--routers", "2", "--shards", "2"]);
+    let ready = demo.ready().await;
+    assert_eq!(ready.shop, format!("{}/", ready.router));
+    demo.until_printed("Ctrl-C").await;
+    let printed = demo.printed();
+    let places = [&ready.shop, &ready.gate, "Admin token"].map(|text| printed.find(text).expect(text));
+    assert!(places.is_sorted(), "{printed}");
+
+    let sign_in = async |link: &str| {
+        let code = link.split_once("/staff/#").expect("a sign-in link").1;
+        let request = cluster::http().post(format!("{}/v1/session", ready.router));
+        request.json(&serde_json::json!({ "code": code })).send().await.unwrap()
+    };
+    let signed_in = sign_in(&ready.gate).await;
+    assert_eq!(signed_in.status(), 201);
+    assert_eq!(sign_in(&ready.gate).await.status(), 401);
+    let cookie = signed_in.headers()["set-cookie"].to_str().unwrap();
+    let cookie = cookie.split(';').next().unwrap();
+    let at_other_router = async |wanted: u16| {
+        wait::until(&format!("status {wanted} at the other router"), async || {
+            let url = format!("{}/v1/venues/lisbon-tides/occupancy", ready.routers[1].http);
+            let request = cluster::http().get(url).header("cookie", cookie);
+            let status = request.header("rotunda-staff", "1").send().await.unwrap().status();
+            (status == wanted).then_some(()).ok_or(status.to_string())
+        })
+        .await;
+    };
+    at_other_router(200).await;
+
+    let run = |line: String| -> Value {
+        let output = Command::new("sh").args(["-c", &line]).output().unwrap();
+        assert!(output.status.success(), "{line}\n{output:?}");
+        serde_json::from_slice(&output.stdout).unwrap()
+    };
+    let suggested = demo.until_printed(" token link ").await;
+    let token_command = |words: &str| {
+        let program = suggested.split(" token link ").next().unwrap();
+        run(format!(
+            "{program} token {words} --router {} --output json",
+            ready.router
+        ))
+    };
+    let name = token_command("list")["tokens"][0]["name"].as_str().unwrap().to_owned();
+    assert_eq!(token_command(&format!("revoke {name}"))["label"], "Main door");
+    at_other_router(401).await;
+    let another = run(format!("{suggested} --output json"));
+    assert_eq!(sign_in(another["url"].as_str().unwrap()).await.status(), 201);
+
+    // Logs and data contain neither the code nor the secret of the cookie.
+    let secrets = [ready.gate.rsplit('#').next(), cookie.split('~').nth(1)].map(Option::unwrap);
+    let data = ready.nodes[0].data.parent().unwrap();
+    let grep = |text: &str| Command::new("grep").args(["-rqsF", text]).arg(data).output().unwrap();
+    assert!(grep(&name).status.success());
+    assert!(secrets.iter().all(|secret| !grep(secret).status.success()));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -31,7 +31,7 @@ pub(crate) use self::payments::{
     PaymentsArguments, PaymentsCheckArguments, PaymentsCommand, PaymentsListArguments, PaymentsReconcileArguments,
     PaymentsSettleArguments,
 };
-pub(crate) use self::token::{TokenArguments, TokenCommand};
+pub(crate) use self::token::{TokenArguments, TokenCommand, TokenLinkArguments};
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -214,7 +214,7 @@ pub(crate) struct LimitSubject {
     /// Role of the callers: visitor, kiosk, counter, gate, reseller, manager or operator.
     #[arg(long, value_name = "ROLE", conflicts_with = "venue")]
     pub(crate) role: Option<String>,
-    /// Class of routes: look, hold, change, admit, report or admin.
+    /// Class of routes: look, hold, change, admit, report, admin or page.
     #[arg(long, value_name = "CLASS", conflicts_with = "venue")]
     pub(crate) routes: Option<String>,
     /// Venue whose callers share the quota, whatever their role.
@@ -335,6 +335,17 @@ pub(crate) struct DemoArguments {
     /// Do not use TLS between the processes. Only for measuring what TLS costs.
     #[arg(long)]
     pub(crate) plain_inside: bool,
+    /// Also serve HTTPS to other devices, because phones allow the gate's camera only over HTTPS. HOST is this
+    /// machine's IP address or name, as in the certificate; with a name, the router listens on all IPv4 addresses
+    /// [default: only plain HTTP on loopback].
+    #[arg(long, value_name = "HOST:PORT", requires_all = ["https_cert", "https_key"])]
+    pub(crate) https: Option<crate::demo::HttpsAddress>,
+    /// PEM file with the certificate for --https, followed by its intermediate certificates. Phones must trust it.
+    #[arg(long, value_name = "FILE", requires = "https")]
+    pub(crate) https_cert: Option<PathBuf>,
+    /// PEM file with the private key for --https. No other user may have read access.
+    #[arg(long, value_name = "FILE", requires = "https")]
+    pub(crate) https_key: Option<PathBuf>,
 }
 
 /// How to reach the nodes of a cluster directly.

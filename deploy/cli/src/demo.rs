@@ -12,6 +12,7 @@ mod first_booking;
 mod first_order;
 mod fleet;
 mod folder;
+mod pages;
 mod payment_provider;
 mod plans;
 mod ports;
@@ -30,6 +31,8 @@ use self::certificates::Certificates;
 use self::first_booking::Offer;
 use self::fleet::{Event, Fleet, Kind, Plan};
 use self::folder::Folder;
+pub(crate) use self::pages::HttpsAddress;
+use self::pages::Pages;
 pub(crate) use self::payment_provider::COMMAND as PAYMENT_PROVIDER_COMMAND;
 use self::plans::Plans;
 use self::progress::Step;
@@ -148,13 +151,16 @@ async fn run_cluster(
     let order = first_order::find(&router).await;
     let order = order.map_err(|error| error.into_failure(&router, "looking for a bundle"))?;
 
+    let pages = Pages::open(&router, arguments.https.as_ref(), deadline).await?;
+
     if let Some(path) = &arguments.ready_file {
-        ready_file::write(path, fleet, &token)?;
+        ready_file::write(path, fleet, &token, &pages)?;
     }
     let offer = offers.first();
     let banner = Banner {
         fleet,
         folder,
+        pages: &pages,
         router: router.base(),
         token: &token,
         venues,
@@ -164,11 +170,11 @@ async fn run_cluster(
         leader: leader_process(fleet, &cluster, offer).await,
     };
     say!("{}", banner.text());
-    watch(arguments, fleet, &token).await
+    watch(arguments, fleet, &token, &pages).await
 }
 
 /// Reports and restarts processes that end, until the time is up.
-async fn watch(arguments: &DemoArguments, fleet: &mut Fleet, token: &str) -> Result<(), Failure> {
+async fn watch(arguments: &DemoArguments, fleet: &mut Fleet, token: &str, pages: &Pages) -> Result<(), Failure> {
     let end = arguments
         .run_for
         .map(|seconds| Instant::now() + Duration::from_secs(seconds));
@@ -179,7 +185,7 @@ async fn watch(arguments: &DemoArguments, fleet: &mut Fleet, token: &str) -> Res
             eprintln!("{text}");
         }
         if let (Some(path), false) = (&arguments.ready_file, events.is_empty()) {
-            ready_file::write(path, fleet, token)?;
+            ready_file::write(path, fleet, token, pages)?;
         }
         tokio::time::sleep(WATCH_POLL).await;
     }

@@ -37,6 +37,7 @@ mod nodes;
 mod out;
 mod paint;
 mod payments;
+mod qr_code;
 mod router;
 mod status;
 mod token;

@@ -227,6 +227,13 @@ impl RouterClient {
         send_request(request.header("content-type", "application/json").body(token)).await
     }
 
+    /// Issues a sign-in link. The response contains its code.
+    pub(crate) async fn create_link(&self, venue: &str, name: &str, role: &str) -> Result<Value, RouterError> {
+        let request = self.request(Method::POST, &format!("/v1/admin/venues/{venue}/sign-in-links"));
+        let link = serde_json::json!({ "name": name, "role": role }).to_string();
+        send_request(request.header("content-type", "application/json").body(link)).await
+    }
+
     /// Returns all tokens of the cluster.
     pub(crate) async fn tokens(&self) -> Result<Value, RouterError> {
         send_request(self.request(Method::GET, "/v1/admin/tokens")).await
@@ -235,10 +242,10 @@ impl RouterClient {
     /// Revokes a token.
     pub(crate) async fn revoke_token(&self, name: &str) -> Result<Value, RouterError> {
         // No token has other characters in its name, and they could change the path of the request.
-        if name.is_empty()
+        if !name.starts_with(|first: char| first != '.')
             || !name
                 .bytes()
-                .all(|byte| byte.is_ascii_alphanumeric() || b"-@".contains(&byte))
+                .all(|byte| byte.is_ascii_alphanumeric() || b"-@.".contains(&byte))
         {
             return Err(RouterError::Rejected(Box::new(Problem {
                 title: "No such token".to_owned(),

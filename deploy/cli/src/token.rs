@@ -1,12 +1,13 @@
-//! `rotunda token`: creates, lists and revokes tokens through a router.
+//! `rotunda token`: creates, lists and revokes tokens and sign-in links through a router.
 //!
 //! Creating a token is not retried automatically: the response contains the secret, which cannot be read again.
 
 use serde_json::{Value, json};
 
-use crate::args::{Output, TokenArguments, TokenCommand};
+use crate::args::{Output, TokenArguments, TokenCommand, TokenLinkArguments};
 use crate::failure::Failure;
 use crate::paint;
+use crate::qr_code;
 use crate::router::{RouterClient, RouterError};
 use crate::say;
 
@@ -30,6 +31,7 @@ pub(crate) async fn run(arguments: TokenArguments) -> Result<(), Failure> {
                 }
             }
         }
+        TokenCommand::Link(arguments) => link(&arguments).await?,
         TokenCommand::List(list) => {
             let router = RouterClient::from_arguments(&list.router)?;
             let tokens = router.tokens().await;
@@ -50,6 +52,43 @@ pub(crate) async fn run(arguments: TokenArguments) -> Result<(), Failure> {
             match revoke.output {
                 Output::Json => say!("{revoked:#}"),
                 Output::Table => say!("{}", table(&[revoked])),
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Issues a sign-in link and prints it.
+async fn link(arguments: &TokenLinkArguments) -> Result<(), Failure> {
+    let TokenLinkArguments { name, venue, role, .. } = arguments;
+    let router = RouterClient::from_arguments(&arguments.router)?;
+    let issued = router.create_link(venue, name, role).await;
+    let mut issued = issued.map_err(|error| error.into_failure(&router, "creating the sign-in link"))?;
+    let field = |name: &str| issued.get(name).and_then(Value::as_str).unwrap_or("-");
+    let url = format!(
+        "{}{}",
+        arguments.site.as_deref().unwrap_or(router.base()),
+        field("path")
+    );
+    match arguments.output {
+        Output::Json => {
+            if let Some(fields) = issued.as_object_mut() {
+                fields.insert("url".to_owned(), url.into());
+            }
+            say!("{issued:#}");
+        }
+        Output::Table => {
+            if let Some(code) = qr_code::draw(&url, paint::colour()) {
+                say!("{code}\n");
+            }
+            say!("{url}\n");
+            say!(
+                "The link signs one device in as {role} \"{name}\" of {venue}, until {}.",
+                field("expires_at")
+            );
+            say!("To revoke it: rotunda token revoke {}", field("token"));
+            if !url.starts_with("https://") {
+                say!("Other devices than this one need an https:// link: --site https://HOST");
             }
         }
     }
@@ -99,12 +138,23 @@ fn table(tokens: &[Value]) -> comfy_table::Table {
             (false, true) => "-".to_owned(),
             _ => venues.join("\n"),
         };
+        // Only sign-in links have a label and an expiry.
+        let name = match token.get("label").and_then(Value::as_str) {
+            Some(label) => format!("{}\n{label}", field("name")),
+            None => field("name"),
+        };
+        let state = match token.get("used").and_then(Value::as_bool) {
+            _ if !is_valid => "revoked".to_owned(),
+            Some(true) => format!("signed in\nuntil {}", field("expires_at")),
+            Some(false) => format!("unused link\nuntil {}", field("expires_at")),
+            None => "valid".to_owned(),
+        };
         table.add_row(vec![
-            field("name").into(),
+            name.into(),
             field("role").into(),
             network.into(),
             venues.into(),
-            paint::good_or_bad(if is_valid { "valid" } else { "revoked" }, is_valid),
+            paint::good_or_bad(state, is_valid),
             change("created_by", "created_at").into(),
             change("revoked_by", "revoked_at").into(),
         ]);
@@ -123,11 +173,15 @@ mod tests {
                     "created_at": "2027-01-15T10:00:00+00:00", "revoked_by": null, "revoked_at": null }),
             json!({ "name": "anna", "role": "counter", "venues": [], "created_by": "admin",
                     "created_at": "2027-01-15T10:00:00+00:00", "revoked_by": "max", "revoked_from": "192.0.2.7", "revoked_at": "2027-01-16T10:00:00+00:00" }),
+            json!({ "name": "south-door.3f9c0a71be", "label": "South door", "used": true, "role": "gate",
+                    "expires_at": "2027-02-14T10:00:00+00:00" }),
         ];
         let text = table(&tokens).to_string();
         for wanted in [
             "meridian",
             "lisbon-tides",
+            "South door",
+            "until 2027-02-14T10:00:00+00:00",
             "valid",
             "revoked",
             "2027-01-16T10:00:00+00:00 by max from 192.0.2.7",

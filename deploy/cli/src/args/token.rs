@@ -14,9 +14,11 @@ pub(crate) struct TokenArguments {
 pub(crate) enum TokenCommand {
     /// Create a token. Its secret is shown only once.
     Create(TokenCreateArguments),
-    /// List all tokens, including revoked ones.
+    /// Print a link and its QR code that sign a phone in as a gate or counter. The link works once, within 15 minutes.
+    Link(TokenLinkArguments),
+    /// List all tokens and sign-in links, including revoked ones.
     List(TokenListArguments),
-    /// Revoke a token. Its name cannot be used again.
+    /// Revoke a token or a sign-in link, and end its sessions. Its name cannot be used again.
     Revoke(TokenRevokeArguments),
 }
 
@@ -41,6 +43,44 @@ pub(crate) struct TokenCreateArguments {
     /// Output format.
     #[arg(long, value_enum, default_value_t = Output::Table)]
     pub(crate) output: Output,
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = "Exit codes: 0 created, 1 refused or outcome unknown, 2 wrong usage, 3 unreachable.")]
+pub(crate) struct TokenLinkArguments {
+    /// Name of the phone's place, such as "South door". It may be used again.
+    #[arg(value_name = "NAME")]
+    pub(crate) name: String,
+    /// The only venue that the phone works at.
+    #[arg(long, value_name = "VENUE", value_parser = venue_id)]
+    pub(crate) venue: String,
+    /// What the phone may do.
+    #[arg(long, value_parser = ["gate", "counter"], default_value = "gate")]
+    pub(crate) role: String,
+    /// URL at which the phone reaches the routers, such as `https://tickets.example.org` [default: that of --router].
+    #[arg(long, value_name = "URL", value_parser = site)]
+    pub(crate) site: Option<String>,
+    #[command(flatten)]
+    pub(crate) router: RouterArguments,
+    /// Output format.
+    #[arg(long, value_enum, default_value_t = Output::Table)]
+    pub(crate) output: Output,
+}
+
+/// Other characters could change the path of the request.
+fn venue_id(text: &str) -> Result<String, &'static str> {
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    let is_id = !text.is_empty() && text.bytes().all(is_allowed);
+    is_id
+        .then(|| text.to_owned())
+        .ok_or("a venue's id consists of a-z, 0-9 and -")
+}
+
+fn site(text: &str) -> Result<String, &'static str> {
+    let url = reqwest::Url::parse(text).ok();
+    let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && url.path() == "/");
+    let origin = url.map(|url| url.origin().ascii_serialization());
+    origin.ok_or("write scheme and host, such as https://tickets.example.org")
 }
 
 #[derive(Args, Debug)]

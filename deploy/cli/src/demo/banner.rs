@@ -1,4 +1,4 @@
-//! The text that the demo prints when it is ready: processes, addresses, the token, and commands to paste.
+//! The text that the demo prints when it is ready: shop and gate, processes, the token, and commands to paste.
 
 use std::fmt::Write as _;
 
@@ -6,12 +6,14 @@ use super::first_booking::Offer;
 use super::first_order::OrderOffer;
 use super::fleet::{Fleet, Kind};
 use super::folder::Folder;
-use crate::paint;
+use super::pages::{GATE_NAME, Pages};
+use crate::{paint, qr_code};
 
 /// The contents of the text.
 pub(crate) struct Banner<'a> {
     pub(crate) fleet: &'a Fleet,
     pub(crate) folder: &'a Folder,
+    pub(crate) pages: &'a Pages,
     pub(crate) router: &'a str,
     pub(crate) token: &'a str,
     pub(crate) venues: usize,
@@ -43,8 +45,11 @@ impl Banner<'_> {
             }
         }
         let nodes = self.fleet.of_kind(Kind::Node).count();
-        let mut text = format!(
-            "\n{} venues in {} shards on {nodes} nodes are ready for bookings.\n\n{table}\n",
+        let program = std::env::args().next().unwrap_or_else(|| "rotunda".to_owned());
+        let mut text = self.pages(&program);
+        let _ = writeln!(
+            text,
+            "\n{} venues in {} shards on {nodes} nodes are ready for bookings.\n\n{table}",
             self.venues, self.shards
         );
         let _ = writeln!(text, "\nAdmin token   {}", self.token);
@@ -59,7 +64,6 @@ impl Banner<'_> {
         if let Some(order) = self.order {
             let _ = write!(text, "\n{}", order.commands(self.router));
         }
-        let program = std::env::args().next().unwrap_or_else(|| "rotunda".to_owned());
         let _ = writeln!(
             text,
             "\nWatch:\n  ROTUNDA_TOKEN={} {program} status --watch --router {}",
@@ -80,6 +84,26 @@ impl Banner<'_> {
             "stops all processes and deletes data and logs"
         };
         let _ = writeln!(text, "\nCtrl-C {after}.");
+        text
+    }
+
+    /// The addresses of shop and gate.
+    fn pages(&self, program: &str) -> String {
+        let Pages { shop, gate, https } = self.pages;
+        let mut text = format!("\nShop  {shop}\n");
+        let Some(gate) = gate else { return text };
+        let _ = writeln!(text, "Gate  {}", gate.link);
+        let site = https.as_ref().map(|url| format!(" --site {url}")).unwrap_or_default();
+        let _ = writeln!(
+            text,
+            "\nThe gate's link works once, within 15 minutes. For another one:\n  ROTUNDA_TOKEN={} {program} token link \
+             '{GATE_NAME}' --venue {} --router {}{site}",
+            self.token, gate.venue, self.router
+        );
+        // A phone cannot open a loopback address, so the QR code is of use only with HTTPS.
+        if let Some(code) = https.as_ref().and_then(|_| qr_code::draw(&gate.link, paint::colour())) {
+            let _ = writeln!(text, "\n{code}");
+        }
         text
     }
 }

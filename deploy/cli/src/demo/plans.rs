@@ -69,6 +69,13 @@ pub(super) fn plan(
             flags.extend(owned(&["--node", &node.url()]));
         }
         flags.extend(owned(&["--contact-keys-file", &contact_keys]));
+        if let (1, Some(https), Some(cert), Some(key)) =
+            (id, &arguments.https, &arguments.https_cert, &arguments.https_key)
+        {
+            flags.extend(owned(&["--https", &https.listen.to_string()]));
+            flags.extend(owned(&["--https-cert", &cert.display().to_string()]));
+            flags.extend(owned(&["--https-key", &key.display().to_string()]));
+        }
         let tls_flags = certificates.map(|certificates| certificates.flags(&Role::Router(id.to_string())));
         flags.extend(tls_flags.unwrap_or_default());
         routers.push(Plan {

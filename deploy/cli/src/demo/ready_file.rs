@@ -6,12 +6,17 @@ use std::path::Path;
 use serde::Serialize;
 
 use super::fleet::{Fleet, Kind};
+use super::pages::Pages;
 use crate::failure::Failure;
 
 #[derive(Serialize)]
 struct Ready<'a> {
     router: String,
     token: &'a str,
+    shop: &'a str,
+    /// A sign-in link, which works once. Missing if the catalogue has no venue.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gate: Option<&'a str>,
     nodes: Vec<ReadyNode>,
     routers: Vec<ReadyRouter>,
     /// Missing if the demo has no online payments.
@@ -46,7 +51,7 @@ struct ReadyPaymentProvider {
 ///
 /// # Errors
 /// If the file cannot be written.
-pub(crate) fn write(path: &Path, fleet: &Fleet, token: &str) -> Result<(), Failure> {
+pub(crate) fn write(path: &Path, fleet: &Fleet, token: &str, pages: &Pages) -> Result<(), Failure> {
     let ready = Ready {
         router: fleet
             .of_kind(Kind::Router)
@@ -54,6 +59,8 @@ pub(crate) fn write(path: &Path, fleet: &Fleet, token: &str) -> Result<(), Failu
             .map(|member| member.plan.url())
             .unwrap_or_default(),
         token,
+        shop: &pages.shop,
+        gate: pages.gate.as_ref().map(|gate| gate.link.as_str()),
         nodes: fleet
             .of_kind(Kind::Node)
             .map(|member| ReadyNode {
