@@ -350,8 +350,8 @@ pub(crate) struct Slot<'a> {
     /// When admission ends.
     #[schema(format = DateTime)]
     ends_at: String,
-    /// From this moment on, every channel except the counter is refused: the start, or for a day pass the end of
-    /// admission. A tour with too few visitors closes earlier, at its cutoff. Only in availability.
+    /// From this moment on, every channel except the counter is refused. Default: `starts_at`; a day pass has the end
+    /// of admission here. A tour with too few visitors closes earlier, at its cutoff. Only in availability.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     bookable_until: Option<String>,
@@ -373,11 +373,11 @@ impl<'a> Slot<'a> {
     pub(crate) fn new(slot: &'a SlotView, offer: Option<(&ProductDefinition, &'a [UnitPrice])>) -> Self {
         let starts_at = slot.slot.start.to_rfc3339(slot.slot.offset_minutes);
         let ends_at = slot.end.to_rfc3339(slot.slot.offset_minutes);
-        // For most slots it is the start, and copying that text is cheaper than formatting it again.
-        let bookable_until = offer.map(|(product, _)| match bookable_until(product, slot) {
-            until if until == slot.slot.start => starts_at.clone(),
-            until => until.to_rfc3339(slot.slot.offset_minutes),
-        });
+        // For most slots it is the start, and repeating that would add 45 bytes to each.
+        let bookable_until = offer
+            .map(|(product, _)| bookable_until(product, slot))
+            .filter(|until| *until != slot.slot.start)
+            .map(|until| until.to_rfc3339(slot.slot.offset_minutes));
         Self {
             id: slot.slot.to_text(),
             product: &slot.slot.product,

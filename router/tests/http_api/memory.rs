@@ -53,7 +53,7 @@ async fn unread_answers_are_bounded() {
     };
     assert_eq!(refused.status(), 503);
     assert_eq!(refused.headers()["retry-after"], "2");
-    assert!(waiting.len() >= 3, "{} fit", waiting.len());
+    assert!(waiting.len() > 3, "{} fit", waiting.len());
     // A sale needs none of this memory, and a response for one day still fits.
     let held = router.post("/v1/bookings", &key(1), &hold(1)).await;
     assert_eq!(held.status, 201);

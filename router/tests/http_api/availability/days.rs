@@ -106,7 +106,8 @@ async fn the_web_is_refused_exactly_from_bookable_until() {
         let router = TestRouter::with_catalogue(config()).await;
         let path = format!("/v1/venues/{venue}/availability?product={product}&from={day}");
         let slot = router.get(&path).await.json()["slots"][0].clone();
-        assert_eq!(slot["bookable_until"], until);
+        assert_eq!(slot.get("bookable_until").unwrap_or(&slot["starts_at"]), until);
+        assert_ne!(slot["bookable_until"], slot["starts_at"], "the default is omitted");
         let body = json!({"venue": venue, "lines": [{"slot": slot["id"], "unit": "adult", "quantity": 1}]}).to_string();
         router.cluster.advance(minutes - 1);
         assert_eq!(router.post("/v1/bookings", &key(1), &body).await.status, 201);
