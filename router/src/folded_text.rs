@@ -13,8 +13,8 @@ use rotunda_booking::catalogue::{Texts, VenueDefinition};
 /// A venue's folded texts.
 #[derive(Debug)]
 pub(crate) struct FoldedVenue {
-    /// The city.
-    pub(crate) city: String,
+    /// The city, in all languages.
+    pub(crate) cities: Vec<String>,
     /// The id, city, names and descriptions of the venue, in all languages.
     pub(crate) all: String,
     /// For each product: its id, names and descriptions, and the venue's names, in all languages. In the order of the
@@ -27,7 +27,10 @@ pub(crate) type Folded = Arc<OnceLock<FoldedVenue>>;
 
 impl FoldedVenue {
     pub(crate) fn of(venue: &VenueDefinition) -> Self {
-        let mut called = vec![venue.slug.as_str(), &venue.name, &venue.city];
+        let mut cities = vec![venue.city.as_str()];
+        cities.extend(venue.storefront.cities.iter().map(|(_, city)| city.as_str()));
+        let mut called = vec![venue.slug.as_str(), &venue.name];
+        called.extend(&cities);
         called.extend(names(&venue.texts));
         let mut all = called.clone();
         all.extend(descriptions(&venue.texts));
@@ -40,7 +43,7 @@ impl FoldedVenue {
             folded(&of_product.join("\n"))
         };
         Self {
-            city: folded(&venue.city),
+            cities: cities.into_iter().map(folded).collect(),
             all: folded(&all.join("\n")),
             products: venue.products.iter().map(product_texts).collect(),
         }

@@ -22,6 +22,8 @@ fn checkout(slug: &str) -> Checkout {
     let bundle = BundleDefinition {
         slug: BUNDLE.to_owned(),
         name: "Pass".to_owned(),
+        language: String::new(),
+        texts: Default::default(),
         legs: BUNDLE_VENUES
             .map(|venue| (venue.to_owned(), "general".to_owned()))
             .to_vec(),

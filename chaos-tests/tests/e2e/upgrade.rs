@@ -5,6 +5,8 @@
 //! `.ci/released` builds the programs of the first release from the repository's history. If the programs are missing,
 //! the tests report that and pass, except in CI (when `CI` is set), where they fail.
 
+mod catalogue;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -28,6 +30,7 @@ use rotunda_protocol::proto::admin::admin_client::AdminClient;
 use rotunda_protocol::version::ORDERS;
 use serde_json::{Value, json};
 
+use self::catalogue::first_release_catalogue;
 use crate::failover::until_sold;
 use crate::operator::{rotunda, rotunda_json, rotunda_stdout, stderr_of};
 use crate::{Hot, day, fault_library, has_fault_library, selling_cluster_with};
@@ -42,13 +45,6 @@ const DRAIN_DELAY: &str = "--drain-delay 1s";
 /// Delay of each fsync: long enough to create a token before the new cluster raises its version (see
 /// `create_cluster_in_use`), and short enough for elections with the default timing.
 const SLOW_SYNC: Duration = Duration::from_millis(200);
-
-/// [`MERIDIAN`] without the settings for shops, which the first release refuses as unknown fields. Each is one line.
-fn first_release_catalogue() -> String {
-    let settings = ["address:", "theme:", "links:", "embed_origins:"];
-    let is_known = |line: &&str| !settings.iter().any(|setting| line.trim_start().starts_with(setting));
-    MERIDIAN.split_inclusive('\n').filter(is_known).collect()
-}
 
 /// Directory with the programs of the first release. If they are missing, this reports that and returns `None`.
 fn first_release_programs() -> Option<PathBuf> {

@@ -254,6 +254,10 @@ pub struct BundleDefinition {
     pub slug: String,
     /// Display name.
     pub name: String,
+    /// Language of `name`, as a canonical BCP 47 tag: the network's. Empty if there are no translations.
+    pub language: String,
+    /// Translations of the name. A bundle has no description.
+    pub texts: Texts,
     /// The bundled products (legs), one for each venue, each as venue id and product id.
     pub legs: Vec<(String, String)>,
     /// Currency, as an ISO 4217 code.

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 
 use super::call::{Call, json, no_store, unavailable};
 use super::error::{Problem, ProblemBody};
+use super::language::Localizer;
 use super::views::Money;
 
 /// The bundles of all networks.
@@ -22,7 +23,7 @@ pub(crate) struct Bundle<'a> {
     /// Bundle id, for an order.
     #[schema(example = "lisbon-pass")]
     id: &'a str,
-    /// Display name.
+    /// Name, in the chosen language.
     name: &'a str,
     /// The museums, in the order in which an order names their slots.
     venues: Vec<BundleVenue<'a>>,
@@ -56,8 +57,8 @@ pub(crate) struct BundleUnit<'a> {
     legs: &'a [String],
 }
 
-impl<'a> From<&'a BundleDefinition> for Bundle<'a> {
-    fn from(bundle: &'a BundleDefinition) -> Self {
+impl<'a> Bundle<'a> {
+    fn new(bundle: &'a BundleDefinition, localizer: &mut Localizer) -> Self {
         let venues = bundle
             .legs
             .iter()
@@ -69,7 +70,7 @@ impl<'a> From<&'a BundleDefinition> for Bundle<'a> {
         });
         Self {
             id: &bundle.slug,
-            name: &bundle.name,
+            name: localizer.name(&bundle.language, &bundle.name, &bundle.texts),
             venues: venues.collect(),
             units: units.collect(),
             can_be_ordered: bundle.can_be_sold(),
@@ -78,10 +79,17 @@ impl<'a> From<&'a BundleDefinition> for Bundle<'a> {
 }
 
 /// List bundles.
+///
+/// Names are in the caller's language if the catalogue has it.
 #[utoipa::path(
     get, path = "/v1/bundles", tag = "orders",
+    params(
+        ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
+    ),
     responses(
-        (status = 200, body = BundleList),
+        (status = 200, body = BundleList, headers(
+            ("Content-Language" = String, description = "Languages of the names that have translations, separated by commas"),
+        )),
         (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
@@ -97,13 +105,14 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
             "No museum's catalogue can be read now. Try again in a second.",
         ));
     }
+    let mut localizer = Localizer::of(&call.headers);
     let bundles = found
         .bundles
         .values()
         .flatten()
-        .map(|found| Bundle::from(&*found.definition));
+        .map(|found| Bundle::new(&found.definition, &mut localizer));
     let list = BundleList {
         bundles: bundles.collect(),
     };
-    Ok(no_store(json(StatusCode::OK, &list)))
+    Ok(localizer.add_headers(no_store(json(StatusCode::OK, &list))))
 }

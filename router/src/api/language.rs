@@ -18,7 +18,7 @@ use std::borrow::Cow;
 use axum::response::Response;
 use http::header::{ACCEPT_LANGUAGE, CONTENT_LANGUAGE, VARY};
 use http::{HeaderMap, HeaderValue, StatusCode};
-use rotunda_booking::catalogue::{Texts, Translation};
+use rotunda_booking::catalogue::{Texts, Translation, VenueDefinition};
 
 use self::scripts::with_script;
 use crate::idempotency::Fingerprint;
@@ -88,6 +88,14 @@ impl Localizer {
             .unwrap_or(name)
     }
 
+    /// The venue's city, in the language that is chosen for its name. The city is not negotiated separately: a
+    /// translation omits a city that is spelled the same, and the caller's second language must not replace that.
+    pub(crate) fn city<'a>(&self, venue: &'a VenueDefinition) -> &'a str {
+        let language = self.language(&venue.language, &venue.texts);
+        let translated = venue.storefront.cities.iter().find(|(tag, _)| tag == language);
+        translated.map_or(&venue.city, |(_, city)| city)
+    }
+
     /// A digest of the languages chosen so far. It belongs in the entity tag, because responses of the same state may
     /// differ only in their languages.
     pub(crate) fn chosen(&self) -> u64 {
@@ -109,13 +117,17 @@ impl Localizer {
         response
     }
 
-    fn choose<'a>(&mut self, original: &'a str, texts: &'a Texts) -> (&'a str, Option<&'a Translation>) {
+    fn language<'a>(&self, original: &'a str, texts: &'a Texts) -> &'a str {
         let offered: Vec<&str> = texts
             .translations
             .iter()
             .map(|translation| translation.language.as_str())
             .collect();
-        let language = negotiate(&self.ranges, original, &offered);
+        negotiate(&self.ranges, original, &offered)
+    }
+
+    fn choose<'a>(&mut self, original: &'a str, texts: &'a Texts) -> (&'a str, Option<&'a Translation>) {
+        let language = self.language(original, texts);
         self.chosen.text(language);
         self.add_language(language);
         (language, texts.translation(language))

@@ -246,12 +246,15 @@ fn remove_storefronts(network: &mut NetworkDefinition, map: &ShardMap) -> Option
     for venue in &mut network.venues {
         venue.storefront.network_name = None;
         has_settings |= std::mem::take(&mut venue.storefront) != Storefront::default();
+        // A translation of only the city is empty now. Without it the revision is that of a file without cities.
+        let translations = &mut venue.texts.translations;
+        translations.retain(|translation| translation.name.is_some() || translation.description.is_some());
     }
     has_settings.then(|| {
         format!(
-            "The settings `address`, `theme`, `links` and `embed_origins` were not stored: they need cluster version \
-             {ORDERS}, and this cluster has version {version}. Upgrade every node, run `rotunda cluster version \
-             finalize`, then import the file again."
+            "The settings `address`, `theme`, `links` and `embed_origins` and translations of `city` were not stored: \
+             they need cluster version {ORDERS}, and this cluster has version {version}. Upgrade every node, run \
+             `rotunda cluster version finalize`, then import the file again."
         )
     })
 }

@@ -49,7 +49,7 @@ pub(crate) struct ProductEntry {
     description: Option<String>,
     /// Name of the venue, in the chosen language.
     venue_name: String,
-    /// City of the venue.
+    /// City of the venue, in the language of `venue_name`.
     city: String,
     /// `timed`, `guided`, `group` or `day`.
     kind: &'static str,
@@ -165,7 +165,7 @@ pub(crate) struct Unit<'a> {
     params(
         ("network" = Option<String>, Query, description = "Only products of this network"),
         ("q" = Option<String>, Query, description = "Only products that have all these words in their id, name or description, or in the name of the venue, in any language"),
-        ("city" = Option<String>, Query, description = "Only products in this city"),
+        ("city" = Option<String>, Query, description = "Only products in this city, in any language"),
         ("open_on" = Option<String>, Query, description = "Only products that are sold for this service day, for example `2027-01-15`: their slots are planned, and their sale begins before the day is over"),
         ("price_min" = Option<i64>, Query, description = "Only products with at least this `price_from`, in minor units"),
         ("price_max" = Option<i64>, Query, description = "Only products with at most this `price_from`, in minor units"),
@@ -295,7 +295,7 @@ impl ProductEntry {
             language: texts.language.map(str::to_owned),
             description: texts.description.map(str::to_owned),
             venue_name: localizer.name(&venue.language, &venue.name, &venue.texts).to_owned(),
-            city: venue.city.clone(),
+            city: localizer.city(venue).to_owned(),
             kind: product.kind.as_str(),
             price_from: Money::owned(price_from(product), &venue.currency),
             on_sale: product.on_sale.map(|at| at.to_rfc3339(0)),

@@ -153,7 +153,7 @@ impl Search {
     }
 
     fn is_in_city(&self, catalogue: &CachedCatalogue) -> bool {
-        let is_in = |city: &String| catalogue.folded().city.trim() == city.trim();
+        let is_in = |city: &String| catalogue.folded().cities.iter().any(|name| name.trim() == city.trim());
         self.city.as_ref().is_none_or(is_in)
     }
 

@@ -54,7 +54,7 @@ pub(crate) struct VenueEntry {
     /// Description, in the chosen language.
     #[serde(skip_serializing_if = "Option::is_none")]
     description: Option<String>,
-    /// City.
+    /// City, in the chosen language.
     city: String,
     /// IANA zone.
     time_zone: String,
@@ -95,7 +95,7 @@ pub(crate) struct Venue<'a> {
     description: Option<&'a str>,
     /// All languages of name and description, as BCP 47 tags.
     languages: Vec<&'a str>,
-    /// City.
+    /// City, in the chosen language.
     city: &'a str,
     /// IANA zone.
     time_zone: &'a str,
@@ -173,7 +173,7 @@ pub(crate) struct OpeningHours {
     params(
         ("network" = Option<String>, Query, description = "Only venues of this network"),
         ("q" = Option<String>, Query, description = "Only venues that have all these words in their id, city, name or description, in any language"),
-        ("city" = Option<String>, Query, description = "Only venues in this city"),
+        ("city" = Option<String>, Query, description = "Only venues in this city, in any language"),
         ("open_on" = Option<String>, Query, description = "Only venues that are open on this service day, for example `2027-01-15`"),
         ("price_min" = Option<i64>, Query, description = "Only venues with a product whose `price_from` (see `GET /v1/products`) is at least this, in minor units"),
         ("price_max" = Option<i64>, Query, description = "Only venues with a product whose `price_from` is at most this, in minor units"),
@@ -267,7 +267,7 @@ pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Res
             .into_iter()
             .chain(translated.map(|translation| translation.language.as_str()))
             .collect(),
-        city: &definition.city,
+        city: localizer.city(definition),
         time_zone: &definition.time_zone,
         currency: &definition.currency,
         currency_digits: definition.currency_digits,
@@ -320,7 +320,7 @@ fn entry(definition: &VenueDefinition, network: Option<&str>, localizer: &mut Lo
         name: texts.name.to_owned(),
         language: texts.language.map(str::to_owned),
         description: texts.description.map(str::to_owned),
-        city: definition.city.clone(),
+        city: localizer.city(definition).to_owned(),
         time_zone: definition.time_zone.clone(),
         currency: definition.currency.clone(),
         currency_digits: definition.currency_digits,

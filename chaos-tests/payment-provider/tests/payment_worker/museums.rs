@@ -130,6 +130,8 @@ fn pass() -> BundleDefinition {
     BundleDefinition {
         slug: "lisbon-pass".to_owned(),
         name: "Lisbon Pass".to_owned(),
+        language: String::new(),
+        texts: Default::default(),
         legs: vec![leg(TIDES), leg(AZULEJO)],
         currency: "EUR".to_owned(),
         units: vec![BundleUnitDefinition {

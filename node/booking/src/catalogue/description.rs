@@ -115,6 +115,8 @@ pub struct TranslationDescription {
     pub name: Option<String>,
     /// Translated description; if omitted, the untranslated description is shown.
     pub description: Option<String>,
+    /// Translated city, which only a venue has; if omitted, the untranslated city is shown.
+    pub city: Option<String>,
 }
 
 /// Opening hours on some weekdays.
@@ -215,6 +217,8 @@ pub struct BundleDescription {
     pub id: String,
     /// Display name.
     pub name: String,
+    /// Translations of the name, which is in the network's language.
+    pub translations: Vec<TranslationDescription>,
     /// The bundled products.
     pub legs: Vec<LegDescription>,
     /// Ticket types and prices.

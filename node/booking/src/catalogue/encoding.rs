@@ -8,12 +8,15 @@
 //!
 //! Version 3 appends descriptions, translations, the venue's language, and the names of units. Version 4 appends the
 //! settings that came with version 2 of the booking rules. Version 5 appends the settings for orders and the bundles,
-//! and version 6 the storefront; both came with version 3 of the rules. A definition is always written in the oldest
-//! version that can represent it. Its revision therefore stays the same in slot plans and rows, whichever binary
-//! encodes it, and older binaries can read it.
+//! version 6 the storefront, and version 7 the translations of the city and of the bundles' names; these three came
+//! with version 3 of the rules. A definition is always written in the oldest version that can represent it. Its
+//! revision therefore stays the same in slot plans and rows, whichever binary encodes it, and older binaries can read
+//! it.
 
+mod names;
 mod storefront;
 
+use self::names::{has_translated_names, put_translated_names, read_translated_names};
 use self::storefront::{put_storefront, read_storefront};
 use super::bounds::{DEFAULT_BOOK_AHEAD_DAYS, DEFAULT_VOID_MINUTES};
 use super::{
@@ -23,7 +26,10 @@ use super::{
 use crate::time::{ServiceDay, Timestamp};
 
 /// Newest version of the encoding. A binary reads every version from [`PLAIN_VERSION`] to this one.
-pub const VENUE_VERSION: u8 = 6;
+pub const VENUE_VERSION: u8 = 7;
+
+/// Version for venues with a storefront, but without translations of the city and of the bundles' names.
+pub const STOREFRONT_VERSION: u8 = 6;
 
 /// Version for venues with bundles or settings for orders, but without a storefront.
 pub const CHECKOUT_VERSION: u8 = 5;
@@ -105,14 +111,19 @@ pub fn encode_venue(venue: &VenueDefinition, out: &mut Vec<u8>) {
     if version > CHECKOUT_VERSION {
         put_storefront(&venue.storefront, out);
     }
+    if version > STOREFRONT_VERSION {
+        put_translated_names(venue, out);
+    }
 }
 
 /// The oldest version that can represent the definition.
 fn version_of(venue: &VenueDefinition) -> u8 {
     let has_default_window = |product: &ProductDefinition| product.book_ahead_days == DEFAULT_BOOK_AHEAD_DAYS;
     let has_settings = venue.exits_scanned.is_some() || venue.void_minutes != DEFAULT_VOID_MINUTES;
-    if venue.storefront != Storefront::default() {
+    if has_translated_names(venue) {
         VENUE_VERSION
+    } else if venue.storefront != Storefront::default() {
+        STOREFRONT_VERSION
     } else if venue.checkout != Checkout::default() {
         CHECKOUT_VERSION
     } else if has_settings || !venue.products.iter().all(has_default_window) {
@@ -182,6 +193,9 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
     }
     if found > CHECKOUT_VERSION {
         venue.storefront = read_storefront(&mut reader)?;
+    }
+    if found > STOREFRONT_VERSION {
+        read_translated_names(&mut reader, &mut venue)?;
     }
     if version_of(&venue) != found {
         return Err(reader.invalid("version"));
@@ -356,6 +370,8 @@ fn read_bundle(reader: &mut Reader<'_>) -> Result<BundleDefinition, CatalogueDec
     Ok(BundleDefinition {
         slug: reader.text()?,
         name: reader.text()?,
+        language: String::new(),
+        texts: Texts::default(),
         legs: reader.list(|reader| Ok((reader.text()?, reader.text()?)))?,
         currency: reader.text()?,
         units: reader.list(|reader| {

@@ -1,5 +1,5 @@
 //! Tests of the encoding of venue definitions: they round-trip, the encodings of versions 2 to 5 never change, and
-//! decoding never panics. `encoding/storefront.rs` has the bytes of version 6.
+//! decoding never panics. `encoding/storefront.rs` has the bytes of version 6, `encoding/names.rs` those of 7.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test may panic")]
 
@@ -109,13 +109,19 @@ fn checkout() -> impl Strategy<Value = Checkout> {
     });
     let legs = prop::collection::vec((".{0,8}", ".{0,8}"), 0..3);
     let bundle = (".{0,8}", ".{0,8}", legs, ".{0,8}", prop::collection::vec(unit, 0..2));
-    let bundle = bundle.prop_map(|(slug, name, legs, currency, units)| BundleDefinition {
-        slug,
-        name,
-        legs,
-        currency,
-        units,
-    });
+    let translated = prop_oneof![Just((String::new(), Texts::default())), (".{0,8}", texts())];
+    let bundle = (bundle, translated);
+    let bundle = bundle.prop_map(
+        |((slug, name, legs, currency, units), (language, texts))| BundleDefinition {
+            slug,
+            name,
+            language,
+            texts,
+            legs,
+            currency,
+            units,
+        },
+    );
     let some = (any::<bool>(), any::<u32>(), prop::collection::vec(bundle, 0..2));
     let some = some.prop_map(|(payment_required, minutes, bundles)| Checkout {
         payment_required,
@@ -414,6 +420,8 @@ fn the_encoding_of_version_5_does_not_change() {
     let bundle = BundleDefinition {
         slug: "p".to_owned(),
         name: "P".to_owned(),
+        language: String::new(),
+        texts: Texts::default(),
         legs: vec![("a".to_owned(), "b".to_owned())],
         currency: "EUR".to_owned(),
         units: vec![BundleUnitDefinition {
@@ -457,8 +465,8 @@ fn the_encoding_of_version_5_does_not_change() {
 #[test]
 fn a_venue_of_an_unknown_version_is_refused() {
     assert_eq!(
-        decode_venue(&[7, 0, 0]),
-        Err(CatalogueDecodeError::Version { found: 7 })
+        decode_venue(&[8, 0, 0]),
+        Err(CatalogueDecodeError::Version { found: 8 })
     );
     // Version 1 was only written before the first release. Such data no longer exists anywhere.
     assert_eq!(

@@ -35,6 +35,9 @@ pub struct Storefront {
     /// Origins of the sites that may show the shop in a frame, as `scheme://host[:port]`; sorted, without duplicates. A
     /// host may begin with `*.`.
     pub embed_origins: Vec<String>,
+    /// Translations of the venue's city, as language tag and name; sorted by tag. The venue's [`super::Texts`] have a
+    /// translation for each of these languages, which is empty if only the city is translated.
+    pub cities: Vec<(String, String)>,
 }
 
 /// A venue's colours and artwork.

@@ -1,4 +1,4 @@
-//! Descriptions and translations of a venue, product or unit (ticket type).
+//! Descriptions and translations of a venue, product, unit (ticket type) or bundle.
 //!
 //! The booking rules only store them. The router selects the language for each visitor.
 

@@ -82,7 +82,10 @@ pub fn validate(description: &NetworkDescription) -> Result<NetworkDefinition, V
         .collect();
     let bundles: Vec<BundleDefinition> = (0..)
         .zip(description.bundles.iter().take(MAX_BUNDLES))
-        .map(|(at, description)| bundles::bundle(&format!("/bundles/{at}"), description, &by_id, &mut report))
+        .map(|(at, description)| {
+            let at = format!("/bundles/{at}");
+            bundles::bundle(&at, description, &defaults.language, &by_id, &mut report)
+        })
         .collect();
     for (at, venue) in venues.iter_mut().enumerate() {
         let takes_part = |bundle: &&BundleDefinition| bundle.legs.iter().any(|(leg, _)| *leg == venue.slug);

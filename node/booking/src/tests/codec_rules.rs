@@ -103,5 +103,9 @@ fn catalogues_with_newer_settings_need_newer_rules() {
     assert_needs(Rules::V2, import(|venue| venue.void_minutes = 20));
     assert_needs(Rules::V3, import(|venue| venue.checkout.payment_required = true));
     assert_needs(Rules::V3, import(|venue| venue.checkout.minutes = 20));
+    assert_needs(
+        Rules::V3,
+        import(|venue| venue.storefront.cities = vec![Default::default()]),
+    );
     assert_needs(Rules::V3, import(|venue| venue.storefront.address = Some("A".into())));
 }

@@ -103,7 +103,7 @@ struct Venue {
     description: Option<String>,
     /// Translations, by BCP 47 language tag.
     #[serde(default)]
-    translations: BTreeMap<String, Translation>,
+    translations: BTreeMap<String, VenueTranslation>,
     /// City.
     city: String,
     /// IANA time zone, for example `Europe/Lisbon`.
@@ -140,6 +140,19 @@ struct Venue {
     closed: Vec<String>,
     /// The products.
     products: Vec<Product>,
+}
+
+/// A venue's texts in another language. A missing text is shown in the venue's language.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = NetworkFileVenueTranslation)]
+struct VenueTranslation {
+    /// Translated name.
+    name: Option<String>,
+    /// Translated description.
+    description: Option<String>,
+    /// Translated city. Stored from cluster version 7 on.
+    city: Option<String>,
 }
 
 /// Texts in another language. A missing text is shown in the venue's language.
@@ -257,12 +270,24 @@ struct Bundle {
     id: String,
     /// Display name.
     name: String,
+    /// Translations of the name, by BCP 47 language tag. The name itself is in the network's language.
+    #[serde(default)]
+    translations: BTreeMap<String, BundleTranslation>,
     /// The products in the bundle.
     legs: Vec<Leg>,
     /// Ticket types of the bundle.
     units: Vec<BundleUnit>,
     /// ISO 4217 code.
     currency: String,
+}
+
+/// A bundle's name in another language.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = NetworkFileBundleTranslation)]
+struct BundleTranslation {
+    /// Translated name.
+    name: String,
 }
 
 #[derive(Debug, Deserialize, ToSchema)]
@@ -311,6 +336,7 @@ fn translations(of: BTreeMap<String, Translation>) -> Vec<TranslationDescription
             language,
             name: texts.name,
             description: texts.description,
+            city: None,
         })
         .collect()
 }
@@ -322,12 +348,18 @@ impl From<Venue> for VenueDescription {
             from: opening.from,
             to: opening.to,
         };
+        let translation = |(language, texts): (String, VenueTranslation)| TranslationDescription {
+            language,
+            name: texts.name,
+            description: texts.description,
+            city: texts.city,
+        };
         Self {
             id: venue.id,
             name: venue.name,
             language: venue.language,
             description: venue.description,
-            translations: translations(venue.translations),
+            translations: venue.translations.into_iter().map(translation).collect(),
             city: venue.city,
             time_zone: venue.time_zone,
             currency: venue.currency,
@@ -428,9 +460,15 @@ impl From<Bundle> for BundleDescription {
             legs: unit.legs.into_iter().collect(),
             price: unit.price,
         };
+        let translation = |(language, texts): (String, BundleTranslation)| TranslationDescription {
+            language,
+            name: Some(texts.name),
+            ..TranslationDescription::default()
+        };
         Self {
             id: bundle.id,
             name: bundle.name,
+            translations: bundle.translations.into_iter().map(translation).collect(),
             legs: bundle.legs.into_iter().map(leg).collect(),
             units: bundle.units.into_iter().map(unit).collect(),
             currency: bundle.currency,

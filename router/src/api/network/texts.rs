@@ -24,6 +24,7 @@ pub(super) fn normalize(network: &mut NetworkDescription) {
     }
     for bundle in &mut network.bundles {
         normalize_text(&mut bundle.name);
+        normalize_texts(&mut None, &mut bundle.translations);
     }
 }
 
@@ -32,6 +33,7 @@ fn normalize_texts(description: &mut Option<String>, translations: &mut [Transla
     for translation in translations {
         translation.name.iter_mut().for_each(normalize_text);
         translation.description.iter_mut().for_each(normalize_text);
+        translation.city.iter_mut().for_each(normalize_text);
     }
 }
 
@@ -54,6 +56,7 @@ mod tests {
             language: "fr".to_owned(),
             name: Some(name.to_owned()),
             description: None,
+            city: Some(name.to_owned()),
         };
         let venue = VenueDescription {
             name: name.to_owned(),

@@ -41,6 +41,8 @@ pub(super) fn read_storefront(reader: &mut Reader<'_>) -> Result<Storefront, Cat
             imprint: reader.option(Reader::text)?,
         },
         embed_origins: reader.list(Reader::text)?,
+        // Version 7 appends them.
+        cities: Vec::new(),
     })
 }
 
@@ -76,8 +78,10 @@ pub(super) mod tests {
             artwork,
         });
         let texts = prop::array::uniform5(prop::option::of(".{0,8}"));
-        let some = (texts, prop::option::of(theme), prop::collection::vec(".{0,8}", 0..3)).prop_map(
-            |([network_name, address, terms, privacy, imprint], theme, embed_origins)| Storefront {
+        let origins = prop::collection::vec(".{0,8}", 0..3);
+        let cities = prop::collection::vec((".{0,8}", ".{0,8}"), 0..2);
+        let some = (texts, prop::option::of(theme), origins, cities).prop_map(
+            |([network_name, address, terms, privacy, imprint], theme, embed_origins, cities)| Storefront {
                 network_name,
                 address,
                 theme,
@@ -87,6 +91,7 @@ pub(super) mod tests {
                     imprint,
                 },
                 embed_origins,
+                cities,
             },
         );
         prop_oneof![Just(Storefront::default()), some]
@@ -116,6 +121,7 @@ pub(super) mod tests {
                 imprint: Some("i".into()),
             },
             embed_origins: vec!["o".into()],
+            cities: Vec::new(),
         };
         VenueDefinition {
             storefront,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::currency;
 use super::fields::{Report, pointer_segment};
+use super::{currency, texts};
 use crate::catalogue::bounds::{MAX_LEGS, MAX_PRICE, MAX_UNITS};
 use crate::catalogue::{
     BundleDefinition, BundleDescription, BundleUnitDefinition, BundleUnitDescription, LegDescription,
@@ -11,13 +11,16 @@ use crate::catalogue::{
 };
 use crate::money;
 
+/// Validates a bundle. `language` is the network's; empty if it has none.
 pub(super) fn bundle(
     at: &str,
     bundle: &BundleDescription,
+    language: &str,
     venues: &BTreeMap<&str, &VenueDescription>,
     report: &mut Report,
 ) -> BundleDefinition {
     report.name(format!("{at}/name"), &bundle.name);
+    let texts = texts::of_bundle(at, &bundle.translations, language, report);
     let legs_at = format!("{at}/legs");
     if bundle.legs.len() < 2 {
         report.add(
@@ -80,6 +83,9 @@ pub(super) fn bundle(
     BundleDefinition {
         slug: bundle.id.clone(),
         name: bundle.name.clone(),
+        // Only translations need it. Without them, an older version of the encoding can represent the bundle.
+        language: if texts.is_empty() { "" } else { language }.to_owned(),
+        texts,
         legs: bundle
             .legs
             .iter()

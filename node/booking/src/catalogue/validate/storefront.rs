@@ -19,6 +19,7 @@ pub(super) fn of_network(header: &NetworkHeader, report: &mut Report) -> Storefr
         theme: None,
         links: links("/network/links", &header.links, &Links::default(), report),
         embed_origins: embed_origins("/network/embed_origins", origins, report),
+        cities: Vec::new(),
     }
 }
 
@@ -34,6 +35,7 @@ pub(super) fn of_venue(at: &str, venue: &VenueDescription, network: &Storefront,
             Some(own) => embed_origins(&format!("{at}/embed_origins"), own, report),
             None => network.embed_origins.clone(),
         },
+        cities: texts::cities(&venue.translations),
     }
 }
 

@@ -105,6 +105,7 @@ fn network() -> NetworkDescription {
         bundles: vec![BundleDescription {
             id: "pass".into(),
             name: "Lisbon Pass".into(),
+            translations: Vec::new(),
             legs: vec![leg("tides"), leg("azulejo")],
             units: vec![BundleUnitDescription {
                 id: "adult".into(),

@@ -24,13 +24,56 @@ pub(super) fn texts(
 ) -> Texts {
     let description = description.map(|text| prose(format!("{at}/description"), text, report));
     let at = format!("{at}/translations");
-    report.at_most(&at, translations.len(), MAX_TRANSLATIONS, "translations");
     if original.is_empty() && !translations.is_empty() {
         report.add(
             &at,
             "the original language is unknown; set `language` of the venue or the network, for example to en",
         );
     }
+    Texts {
+        description: description.unwrap_or_default(),
+        translations: sorted_translations(&at, translations, original, report),
+    }
+}
+
+/// Validates the translations of a bundle's name. `original` is the network's language.
+pub(super) fn of_bundle(
+    at: &str,
+    translations: &[TranslationDescription],
+    original: &str,
+    report: &mut Report,
+) -> Texts {
+    let at = format!("{at}/translations");
+    if original.is_empty() && !translations.is_empty() {
+        report.add(
+            &at,
+            "the original language is unknown; set `language` of the network, for example to en",
+        );
+    }
+    Texts {
+        description: String::new(),
+        translations: sorted_translations(&at, translations, original, report),
+    }
+}
+
+/// The translated cities of a venue, sorted by language. [`texts`] has reported their mistakes.
+pub(super) fn cities(translations: &[TranslationDescription]) -> Vec<(String, String)> {
+    let mut cities: Vec<(String, String)> = translations
+        .iter()
+        .take(MAX_TRANSLATIONS)
+        .filter_map(|translation| Some((canonical(&translation.language)?, translation.city.clone()?)))
+        .collect();
+    cities.sort_unstable();
+    cities
+}
+
+fn sorted_translations(
+    at: &str,
+    translations: &[TranslationDescription],
+    original: &str,
+    report: &mut Report,
+) -> Vec<Translation> {
+    report.at_most(at, translations.len(), MAX_TRANSLATIONS, "translations");
     let mut translated: Vec<Translation> = Vec::new();
     for description in translations.iter().take(MAX_TRANSLATIONS) {
         let at = format!("{at}/{}", pointer_segment(&description.language));
@@ -47,10 +90,7 @@ pub(super) fn texts(
     }
     // Sorted, so that their order in the file does not change the revision.
     translated.sort_by(|one, other| one.language.cmp(&other.language));
-    Texts {
-        description: description.unwrap_or_default(),
-        translations: translated,
-    }
+    translated
 }
 
 fn translation(
@@ -67,11 +107,14 @@ fn translation(
         );
     }
     let (name, text) = (description.name.as_deref(), description.description.as_deref());
-    if name.is_none() && text.is_none() {
+    if name.is_none() && text.is_none() && description.city.is_none() {
         report.add(at, "is empty; write a name or a description, or remove it");
     }
     if let Some(name) = name {
         report.name(format!("{at}/name"), name);
+    }
+    if let Some(city) = &description.city {
+        report.name(format!("{at}/city"), city);
     }
     let text = text.map(|text| prose(format!("{at}/description"), text, report));
     Some(Translation {

@@ -52,6 +52,8 @@ impl World {
                 draft.checkout.bundles.push(BundleDefinition {
                     slug: words[1].to_owned(),
                     name: words[1].to_owned(),
+                    language: String::new(),
+                    texts: Default::default(),
                     legs: legs.clone(),
                     currency: draft.currency.clone(),
                     units: Vec::new(),

@@ -8,6 +8,7 @@ fn translation(language: &str, name: Option<&str>, description: Option<&str>) ->
         language: language.into(),
         name: name.map(str::to_owned),
         description: description.map(str::to_owned),
+        city: None,
     }
 }
 
@@ -139,4 +140,40 @@ fn the_longest_texts_fit() {
     let mut description = network();
     description.venues[0].description = Some("é".repeat(2_000));
     assert!(validate(&description).is_ok());
+}
+
+fn city(language: &str, city: &str) -> TranslationDescription {
+    TranslationDescription {
+        city: Some(city.into()),
+        ..translation(language, None, None)
+    }
+}
+
+#[test]
+fn a_translation_may_have_only_a_city() {
+    let mut description = network();
+    description.venues[0].translations = vec![city("PT-br", "Lisboa"), named("es"), city("de", "Lissabon")];
+    let venue = validate(&description).unwrap().venues.remove(0);
+    assert_eq!(
+        venue.storefront.cities,
+        [("de".into(), "Lissabon".into()), ("pt-BR".into(), "Lisboa".into())]
+    );
+    assert!(venue.texts.translation("de").is_some());
+    venue_finds("/translations/de/city", "is empty", |venue| {
+        venue.translations = vec![city("de", " ")];
+    });
+}
+
+#[test]
+fn a_bundle_has_a_language_only_with_translations() {
+    let mut description = network();
+    assert_eq!(validate(&description).unwrap().bundles[0].language, "");
+    description.bundles[0].translations = vec![named("PT")];
+    let bundle = validate(&description).unwrap().bundles.remove(0);
+    assert_eq!(bundle.language, "en");
+    assert!(bundle.texts.translation("pt").is_some());
+    finds("/bundles/0/translations", "set `language` of the network", |network| {
+        network.network.language = None;
+        network.bundles[0].translations = vec![named("pt")];
+    });
 }
