@@ -116,11 +116,7 @@ test('an early visitor is let in with two taps', async (t) => {
 
 test('"Undo" makes a ticket valid again, and says so if the server refuses', async (t) => {
   const [ticket] = (await book('tides')).tickets;
-  const gate = await openPhone(t);
-  const { path } = await api.post('/v1/admin/venues/tides/sign-in-links', { name: 'Desk', role: 'counter' });
-  await gate.page.goto(gate.proxy.url + path);
-  await gate.button('Start scanning').click();
-  await gate.untilReady();
+  const gate = await openGate(t, 'tides');
   await gate.scan(ticket.qr);
   assert.match(await gate.undo(), /^ask: Undone/);
   assert.equal(await gate.enter(ticket.qr), 'go: Let in | 1 Adult');

@@ -461,9 +461,10 @@ impl Backend for FakeCluster {
                 return Err(ClientError::NotYet(behind));
             }
             let mut shard = self.shard.lock();
-            shard.cluster_version = to;
+            // As in a real cluster, the version is never lowered.
+            shard.cluster_version = shard.cluster_version.max(to);
             shard.changes += 1;
-            Ok(to)
+            Ok(shard.cluster_version)
         }
         .boxed()
     }
