@@ -5,7 +5,7 @@
 
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help programs old-programs dashboards dashboards-drift setup demo build test test-all stories nightly bench bench-peers look goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
+.PHONY: help programs old-programs dashboards dashboards-drift setup demo build test test-all stories nightly bench bench-peers look bench-shop goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
 .NOTPARALLEL:
 
 CARGO ?= cargo
@@ -23,7 +23,7 @@ MUTANTS_ARGS ?=
 BENCH_ARGS ?= hot
 # Arguments for `rotunda-bench peers`, as in: make bench-peers PEERS_ARGS="--seconds 60"
 PEERS_ARGS ?=
-# Arguments for `rotunda-bench look`, as in: make look LOOK_ARGS="--seconds 60"
+# Arguments for `rotunda-bench look` and `shop`, as in: make look LOOK_ARGS="--seconds 60"
 LOOK_ARGS ?=
 # Arguments for `rotunda-bench strangers`, as in: make strangers STRANGERS_ARGS="--quota 20/2s"
 STRANGERS_ARGS ?=
@@ -122,6 +122,11 @@ look: setup ## measures how fast a router serves a month's availability, compare
 	@.ci/setup peers || true
 	@$(CARGO) build $(FLAGS) --bins
 	@'$(BIN)/rotunda-bench' look $(LOOK_ARGS)
+
+bench-shop: programs ## measures how many pages of the shop a router serves per second
+	@.ci/setup peers || true
+	@$(CARGO) build $(FLAGS) --bins
+	@'$(BIN)/rotunda-bench' shop $(MEASURED) $(LOOK_ARGS)
 
 streams: programs ## measures 5,000 event streams on one router during sales: gaps, delay and memory
 	@$(CARGO) build $(FLAGS) --bins

@@ -4,6 +4,7 @@
 //! Debian's wrk, because a generator shares the processor with the server, and the two need different amounts of it.
 
 mod nginx;
+pub mod shop;
 mod wrk;
 
 use std::collections::BTreeMap;
@@ -174,17 +175,7 @@ impl Outcome {
 /// # Panics
 /// If the cluster does not start, or a process exits.
 pub async fn measure(options: &Options, progress: impl Fn(&str)) -> Result<Outcome, BenchError> {
-    let plan = Plan {
-        inventory: Inventory::WholeNetwork,
-        data_dir: options.data_dir.clone(),
-        ..Plan::new(
-            Workload::Spread,
-            Transport::Http,
-            options.span,
-            options.programs.clone(),
-        )
-    };
-    let mut testbed = run::prepare(&plan).await?;
+    let mut testbed = start_cluster(options).await?;
     let cluster = &mut testbed.cluster;
     let last = day(1 + i64::from(options.days.saturating_sub(1)));
     let path = format!("/v1/venues/{VENUE}/availability?from={}&to={last}", day(1));
@@ -235,6 +226,21 @@ pub async fn measure(options: &Options, progress: impl Fn(&str)) -> Result<Outco
         leader,
         missing,
     })
+}
+
+/// Starts a cluster with all museums of the sample network.
+async fn start_cluster(options: &Options) -> Result<run::Testbed, BenchError> {
+    let plan = Plan {
+        inventory: Inventory::WholeNetwork,
+        data_dir: options.data_dir.clone(),
+        ..Plan::new(
+            Workload::Spread,
+            Transport::Http,
+            options.span,
+            options.programs.clone(),
+        )
+    };
+    run::prepare(&plan).await
 }
 
 /// A server and the path that clients request from it.

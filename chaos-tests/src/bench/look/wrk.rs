@@ -14,8 +14,19 @@ pub(super) async fn measure_endpoint(
     server: &Endpoint,
     folder: &Path,
 ) -> Result<ServerStats, String> {
+    measure_with(options, server, folder, "").await
+}
+
+/// As [`measure_endpoint`], with Lua statements that change each request.
+pub(super) async fn measure_with(
+    options: &Options,
+    server: &Endpoint,
+    folder: &Path,
+    each_request: &str,
+) -> Result<ServerStats, String> {
     let script = folder.join("visitors.lua");
-    fs::write(&script, visitors(options.visitors)).map_err(|error| format!("{}: {error}", script.display()))?;
+    fs::write(&script, visitors(options.visitors, each_request))
+        .map_err(|error| format!("{}: {error}", script.display()))?;
     let url = format!("http://{}{}", server.address, server.path);
     let (meter, begun) = (server.meter(), Instant::now());
     // wrk also counts the warm-up, which hardly matters over this time.
@@ -55,12 +66,13 @@ pub(super) async fn measure_endpoint(
 
 /// A Lua script that sets the next visitor's address in `X-Forwarded-For` of each request. The server must trust this
 /// machine as a proxy.
-fn visitors(count: usize) -> String {
+fn visitors(count: usize, each_request: &str) -> String {
     format!(
         "local n = 0\n\
          request = function()\n  \
            n = (n + 1) % {}\n  \
            wrk.headers[\"x-forwarded-for\"] = \"10.\" .. math.floor(n / 65536) .. \".\" .. math.floor(n / 256) % 256 .. \".\" .. n % 256\n  \
+           {each_request}\n  \
            return wrk.format()\n\
          end\n",
         count.max(1)

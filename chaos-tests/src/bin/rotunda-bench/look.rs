@@ -1,5 +1,5 @@
 //! `rotunda-bench look`: measures how fast the router returns one museum's availability to ten thousand visitors,
-//! compared with nginx.
+//! compared with nginx. `rotunda-bench shop` does the same for a page of the shop.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -11,15 +11,21 @@ use crate::{CommonArguments, print_progress};
 
 #[derive(Args, Debug)]
 pub(crate) struct LookArguments {
+    /// Days that one response covers.
+    #[arg(long, value_name = "N", default_value_t = 31)]
+    days: u16,
+    #[command(flatten)]
+    load: LoadArguments,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct LoadArguments {
     /// Connections, each of which sends its next request when the response to the last one has arrived.
     #[arg(long, value_name = "N", default_value_t = 64)]
     connections: usize,
     /// Client addresses that the requests claim to come from, in turn.
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     visitors: usize,
-    /// Days that one response covers.
-    #[arg(long, value_name = "N", default_value_t = 31)]
-    days: u16,
     /// Seconds before each measurement starts.
     #[arg(long, value_name = "SECONDS", default_value_t = 2)]
     warm_up: u64,
@@ -30,20 +36,30 @@ pub(crate) struct LookArguments {
     common: CommonArguments,
 }
 
+impl LoadArguments {
+    fn options(&self, days: u16) -> Options {
+        Options {
+            connections: self.connections,
+            visitors: self.visitors,
+            days,
+            warm_up: Duration::from_secs(self.warm_up),
+            span: Duration::from_secs(self.seconds.max(1)),
+            programs: self.common.bin_dir.clone(),
+            data_dir: self.common.data.clone(),
+        }
+    }
+}
+
 /// Measures both servers and prints the results.
 pub(crate) async fn look(arguments: &LookArguments) -> ExitCode {
-    let common = &arguments.common;
-    let options = Options {
-        connections: arguments.connections,
-        visitors: arguments.visitors,
-        days: arguments.days,
-        warm_up: Duration::from_secs(arguments.warm_up),
-        span: Duration::from_secs(arguments.seconds.max(1)),
-        programs: common.bin_dir.clone(),
-        data_dir: common.data.clone(),
-    };
-    let measured = look::measure(&options, print_progress).await;
-    common
-        .output
-        .print_result(measured, |outcome| (outcome.text(), outcome.is_sound()))
+    let measured = look::measure(&arguments.load.options(arguments.days), print_progress).await;
+    let output = &arguments.load.common.output;
+    output.print_result(measured, |outcome| (outcome.text(), outcome.is_sound()))
+}
+
+/// Measures the shop's page and prints the results.
+pub(crate) async fn shop(arguments: &LoadArguments) -> ExitCode {
+    let measured = look::shop::measure(&arguments.options(1), print_progress).await;
+    let output = &arguments.common.output;
+    output.print_result(measured, |outcome| (outcome.text(), outcome.is_sound()))
 }

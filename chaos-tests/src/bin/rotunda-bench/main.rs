@@ -16,7 +16,7 @@ use std::process::ExitCode;
 use again::AgainArguments;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use goals::GoalsArguments;
-use look::LookArguments;
+use look::{LoadArguments, LookArguments};
 use peers::PeersArguments;
 use rotunda_chaos::bench::inventory::BenchError;
 use run::RunArguments;
@@ -50,6 +50,8 @@ enum Command {
     Peers(PeersArguments),
     /// Read one museum's availability from the router, and the same bytes from nginx, and report the ratio.
     Look(LookArguments),
+    /// Request a page of the shop, cached and rendered for each request, and report pages per second. Needs wrk.
+    Shop(LoadArguments),
     /// Keep event streams open on one router while places are sold, and report their delay and memory.
     Streams(StreamsArguments),
     /// Send requests from a million addresses to one router, and report the memory that its rate limiter needs.
@@ -131,6 +133,7 @@ async fn main() -> ExitCode {
         Command::Run(arguments) => run::run(&arguments).await,
         Command::Peers(arguments) => peers::peers(&arguments).await,
         Command::Look(arguments) => look::look(&arguments).await,
+        Command::Shop(arguments) => look::shop(&arguments).await,
         Command::Streams(arguments) => streams::streams(&arguments).await,
         Command::Strangers(arguments) => strangers::strangers(&arguments).await,
         Command::Again(arguments) => again::again(&arguments).await,
