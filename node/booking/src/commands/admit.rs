@@ -466,14 +466,12 @@ impl Ticket {
         passages
     }
 
-    /// Whether an entry at this time would be refused as too early or too late.
+    /// Whether a first entry at this time would be refused as too early or too late. A returning visitor may be later,
+    /// but the result is stored and must not depend on other scans: they arrive in any order, and may be annulled.
     fn is_outside_window(&self, transaction: &mut Transaction<'_>, at: Timestamp) -> Result<bool, RowsError> {
         let history = transaction.row::<ScanHistory>(self.no)?;
         let terms = history.map_or(self.terms, |history| history.terms(self.terms.void));
-        // Scans arrive in any order, so only an earlier entry makes this one a return.
-        let (judgement, scans) = self.judge(transaction)?;
-        let comes_back = judgement.accepted().any(|judged| scans[judged.position].at < at);
-        Ok(in_time(terms, at, comes_back) != Verdict::Accepted)
+        Ok(in_time(terms, at, false) != Verdict::Accepted)
     }
 
     /// Whether the building has room for the ticket's visitor; returns `if_full` if it has none.

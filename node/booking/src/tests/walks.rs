@@ -8,6 +8,7 @@ mod museum;
 mod orders;
 mod replicas;
 mod steps;
+mod waivers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +16,7 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 
-use self::museum::{definition, plan, requests, slot_ref, start_of};
+use self::museum::{definition, device_time, plan, requests, slot_ref};
 use self::orders::{Ending, Orders};
 use self::replicas::{DeferredReplica, Replica, Subscriber};
 use self::steps::{Step, orders, sales, steps, visits};
@@ -287,6 +288,10 @@ impl Walk {
                 let admit = self.scan(*choice, *device, *number, false);
                 self.queue(Operation::LetIn(admit));
             }
+            Step::Waive(choice, device, number, exit, minute) => self.queue(Operation::Waive {
+                admit: self.scan(*choice, *device, *number, *exit),
+                scanned_at: minute.map(device_time),
+            }),
             Step::OpenDrawer(till, float) => self.queue(Operation::OpenDrawer {
                 drawer: format!("till-{till}"),
                 float: *float,
@@ -298,7 +303,7 @@ impl Walk {
             Step::Merge(scans) => {
                 let scans = scans.iter().map(|(choice, device, number, exit, minute)| Scan {
                     admit: self.scan(*choice, *device, *number, *exit),
-                    at: Timestamp(start_of(0).0 + (minute - 2900) * MINUTE),
+                    at: device_time(*minute),
                 });
                 let scans = scans.collect();
                 self.queue(Operation::MergeScans { scans });
@@ -561,6 +566,7 @@ impl Walk {
                 command.operation,
                 Operation::MergeScans { .. }
                     | Operation::LetIn(_)
+                    | Operation::Waive { .. }
                     | Operation::Annul { .. }
                     | Operation::ImportVenue(_)
             )

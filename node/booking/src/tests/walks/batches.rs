@@ -45,7 +45,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
     #[test]
-    fn scan_batches_give_the_same_result_in_every_order(mut batches in batches(), re_entry: bool, repeat: usize) {
+    fn scan_batches_give_the_same_result_in_every_order(
+        mut batches in batches(),
+        re_entry: bool,
+        has_waivers: bool,
+        repeat: usize,
+    ) {
         // If a device reuses a scan number, the order matters, because the second scan is refused. Such scans are
         // removed here.
         let mut used = BTreeMap::new();
@@ -67,6 +72,12 @@ proptest! {
             walk.end(false);
             walk.now = start_of(0).0 + 60 * MINUTE;
             for index in order {
+                // Staff let in the visitors of scans with even numbers. A router stores these before the whole batch.
+                for &(ticket, device, number, exit, minute) in &batches[index] {
+                    if has_waivers && number.is_multiple_of(2) {
+                        walk.step(&Step::Waive(ticket, device, number, exit, Some(minute)));
+                    }
+                }
                 walk.step(&Step::Merge(batches[index].clone()));
                 walk.end(false);
             }

@@ -106,6 +106,11 @@ pub(super) fn start_of(slot: u8) -> Timestamp {
     Timestamp((i64::from(DAY.0) * 24 + 10) * 60 * MINUTE + i64::from(slot % 3) * 30 * MINUTE)
 }
 
+/// The time of an offline scan. At minute 2,900 the first slot starts.
+pub(super) fn device_time(minute: i64) -> Timestamp {
+    Timestamp(start_of(0).0 + (minute - 2900) * MINUTE)
+}
+
 /// Slots 0 to 2 are those of the product `general`, and 3 to 5 those of `tour`.
 pub(super) fn slot_ref(slot: u8) -> SlotRef {
     let product = if slot < 3 { "general" } else { "tour" };

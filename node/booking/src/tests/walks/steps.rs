@@ -23,6 +23,9 @@ pub(super) enum Step {
     Admit(usize, u8, u8, bool),
     /// Staff let a visitor in although the building may be full: ticket, device, number of the scan.
     LetIn(usize, u8, u8),
+    /// Staff let a visitor in although the ticket may be for another time: ticket, device, number of the scan, exit,
+    /// and for an offline gate the device's time as in [`Step::Merge`].
+    Waive(usize, u8, u8, bool, Option<i64>),
     /// Uploads offline scans: ticket, device, number of the scan, exit, and the device's time in minutes (at minute
     /// 2,900 the first slot starts).
     Merge(Vec<(usize, u8, u8, bool, i64)>),
@@ -65,6 +68,11 @@ pub(super) enum Step {
     SellOnAccount(usize),
     /// Ends the log entry. If true, the second and the deferred replica are restarted before they apply it.
     End(bool),
+}
+
+/// The time of an offline scan (see [`Step::Merge`]): around the start or the end of a ticket's window, or on any day.
+pub(super) fn device_minute() -> impl Strategy<Value = i64> {
+    prop_oneof![0..90i64, 2890..3000i64, -2000..6000i64]
 }
 
 /// The steps of orders. The number chooses a buyer's action.
@@ -124,6 +132,8 @@ pub(super) fn steps() -> impl Strategy<Value = Vec<Step>> {
         2 => prop::collection::vec(scan, 1..6).prop_map(Step::Merge),
         1 => (0..3u8, 0..20u8).prop_map(|(device, number)| Step::Annul(device, number)),
         1 => (choice(), 0..3u8, 0..20u8).prop_map(|(choice, device, number)| Step::LetIn(choice, device, number)),
+        2 => (choice(), 0..3u8, 0..20u8, prop::bool::weighted(0.1), prop::option::of(device_minute()))
+            .prop_map(|(choice, device, number, exit, minute)| Step::Waive(choice, device, number, exit, minute)),
         3 => (0..2u8, 0..9_000i64).prop_map(|(till, float)| Step::OpenDrawer(till, float)),
         1 => (0..2u8, 0..9_000i64).prop_map(|(till, counted)| Step::CloseDrawer(till, counted)),
         6 => (0..9u32).prop_map(Step::Expire),
@@ -173,6 +183,8 @@ pub(super) fn visits() -> impl Strategy<Value = Vec<Step>> {
         20 => (choice(), 0..3u8, 0..40u8, prop::bool::weighted(0.1))
             .prop_map(|(choice, device, number, exit)| Step::Admit(choice, device, number, exit)),
         1 => (choice(), 0..3u8, 0..40u8).prop_map(|(choice, device, number)| Step::LetIn(choice, device, number)),
+        1 => (choice(), 0..3u8, 0..40u8)
+            .prop_map(|(choice, device, number)| Step::Waive(choice, device, number, false, None)),
         8 => prop::bool::weighted(0.1).prop_map(Step::End),
     ];
     prop::collection::vec(step, 40..200)
