@@ -46,6 +46,8 @@ fn seeds_with_every_fault_are_sound_and_repeatable() {
         "tickets accepted",
         "tickets scanned twice",
         "merges of scans",
+        "waived online",
+        "waived offline",
         "snapshots installed",
         "truncations of a log",
         "torn tails",

@@ -9,9 +9,10 @@
 //! counts once. A scan with an unknown outcome does not count, since the gate stays closed without a response.
 //!
 //! Offline gates may admit a ticket several times, which no cluster can prevent. When these gates upload their scans,
-//! at most one scan of the ticket is accepted, and the response lists the others as conflicts.
+//! at most one scan of the ticket is accepted, and the response lists the others as conflicts. An offline scan whose
+//! visitor staff let in is also sent as a single `admit`; the log shows that its gate was offline.
 
-use rotunda_booking::admission::{AdmissionView, Direction};
+use rotunda_booking::admission::{AdmissionView, Direction, Verdict as Decision};
 use rotunda_booking::command::Operation;
 use rotunda_booking::ids::TicketId;
 use rotunda_booking::outcome::Outcome;
@@ -26,6 +27,9 @@ use crate::history::lines::{Op, OpKind};
 use crate::history::messages::{AdmissionResult, Scan, ScanResult};
 
 pub(super) struct Admission;
+
+/// Scans, each as its ticket, its device and the device's number for the scan.
+type ScanSet = FxHashSet<(TicketId, String, u64)>;
 
 /// An accepted scan, with its operation.
 type AcceptedScan<'a> = (&'a Op, &'a Scan);
@@ -43,6 +47,7 @@ impl Invariant for Admission {
         let mut verdict = Verdict::default();
         // Tickets that gates may admit more than once, because of re-entry or an annulled scan.
         let mut unlimited = FxHashSet::default();
+        let mut offline = ScanSet::default();
         for (id, shard) in &evidence.shards {
             let (mut pools, mut gates) = (Pools::default(), Gates::default());
             for step in &shard.steps {
@@ -53,8 +58,9 @@ impl Invariant for Admission {
                     scanned(step).filter(|ticket| gates.allows_re_entry(*ticket) || gates.has_annulled_scan(*ticket));
                 unlimited.extend(of_tickets);
             }
+            offline.extend(gates.offline_scans());
         }
-        check_answers(evidence, &unlimited, &mut verdict);
+        check_answers(evidence, &unlimited, &offline, &mut verdict);
         if verdict.looked_at.iter().all(|(_, count)| *count == 0) {
             let reason = "not exercised: the history has no scans";
             verdict.not_covered.push(reason.to_owned());
@@ -92,6 +98,15 @@ fn check_step(shard: u64, step: &Step, gates: &Gates, verdict: &mut Verdict) {
             verdict.count("online scans", 1);
             check(view);
         }
+        (Operation::Waive { scanned_at, .. }, Some(Outcome::Admission(view))) => {
+            let (scans, waived) = match scanned_at {
+                None => ("online scans", "waived online"),
+                Some(_) => ("offline scans", "waived offline"),
+            };
+            verdict.count(scans, 1);
+            verdict.count(waived, u64::from(view.verdict == Decision::Waived));
+            check(view);
+        }
         (Operation::MergeScans { .. }, Some(Outcome::Merged { scans, conflicts })) => {
             verdict.count("offline scans", scans.len() as u64);
             scans.iter().chain(conflicts).for_each(&mut check);
@@ -126,7 +141,7 @@ fn admitted_twice(scans: &[AdmissionView], gates: &Gates) -> Vec<String> {
 
 /// Checks the responses to gates: at most one online gate admitted a ticket, and the response to each upload is the one
 /// in the log.
-fn check_answers(evidence: &Evidence<'_>, unlimited: &FxHashSet<TicketId>, verdict: &mut Verdict) {
+fn check_answers(evidence: &Evidence<'_>, unlimited: &FxHashSet<TicketId>, offline: &ScanSet, verdict: &mut Verdict) {
     let mut admissions: FxHashMap<TicketId, Vec<AcceptedScan<'_>>> = FxHashMap::default();
     for op in &evidence.saved.operations {
         match op.op {
@@ -137,7 +152,8 @@ fn check_answers(evidence: &Evidence<'_>, unlimited: &FxHashSet<TicketId>, verdi
                 verdict.count("scans", 1);
                 let accepted =
                     op.response.as_ref().and_then(|response| response.admission) == Some(AdmissionResult::Accepted);
-                if accepted && !scan.exit && !unlimited.contains(&scan.ticket) {
+                let is_offline = || offline.contains(&(scan.ticket, scan.device.clone(), scan.device_seq));
+                if accepted && !scan.exit && !is_offline() && !unlimited.contains(&scan.ticket) {
                     let of_ticket = admissions.entry(scan.ticket).or_default();
                     let same = |known: &Scan| (&known.device, known.device_seq) == (&scan.device, scan.device_seq);
                     if !of_ticket.iter().any(|(_, known)| same(known)) {

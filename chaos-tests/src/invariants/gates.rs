@@ -11,6 +11,11 @@
 //! An online gate asks the cluster before it opens. Its scan counts as later than all scans of the ticket that the
 //! cluster has accepted before, and is refused if the building is full, unless staff let the visitor in. An offline
 //! gate decides alone and uploads its scans later, with their times.
+//!
+//! Staff may waive the validity, at an online or an offline gate. Such an entry before or after the validity is
+//! accepted even if the building is full, but not if it is a duplicate. A ticket with such an entry has its scans
+//! sorted by their unlimited times. Within the validity, a waiver only overrules a full building. The first command
+//! that contains a scan determines its time and whether it is a waiver.
 
 use std::collections::BTreeMap;
 
@@ -28,6 +33,8 @@ use super::pools::{Pools, Slot};
 /// A scan outside the ticket's validity is refused as `OutsideWindow` if it is at most this many milliseconds too early
 /// or too late, and otherwise as `WrongDay`.
 const SAME_DAY_MARGIN: i64 = 12 * 60 * 60 * 1000;
+/// Number of scans that the cluster stores for one ticket.
+const STORED_SCANS: usize = 64;
 const MINUTE: i64 = 60 * 1000;
 const HOUR: i64 = 60 * MINUTE;
 
@@ -74,6 +81,29 @@ struct Scan {
     annulled: bool,
     /// If the building was full at the scan: the decision that replaces an acceptance.
     full: Option<Verdict>,
+    /// Staff waived the validity.
+    waives: bool,
+    /// The gate decided without the cluster.
+    offline: bool,
+}
+
+impl Scan {
+    /// An ordinary scan by an offline gate.
+    fn offline(admit: &Admit, at: Timestamp) -> Self {
+        Self {
+            at,
+            exit: admit.direction == Direction::Exit,
+            annulled: false,
+            full: None,
+            waives: false,
+            offline: true,
+        }
+    }
+
+    /// True for an entry outside the validity that staff allowed.
+    fn is_waived(&self, validity: Validity) -> bool {
+        self.waives && !self.exit && (self.at < validity.from || self.at > validity.until)
+    }
 }
 
 impl Gates {
@@ -101,22 +131,24 @@ impl Gates {
                 self.issue(view, pools);
             }
             (Operation::Cancel { booking, lines, .. }, Some(Outcome::Booking(_))) => self.void_tickets(*booking, lines),
-            (Operation::Admit(admit) | Operation::LetIn(admit), Some(Outcome::Admission(_))) => {
-                let last = self
-                    .accepted_scan_times(admit.ticket)
-                    .map(|at| Timestamp(at.0 + 1))
-                    .max();
-                let is_full = step.rules >= Rules::V2 && self.is_full(admit, step.now, pools);
-                let full = match &step.command.operation {
-                    Operation::LetIn(_) => Verdict::LetIn,
-                    _ => Verdict::BuildingFull,
+            (Operation::Admit(admit), Some(Outcome::Admission(_))) => {
+                let scan = self.online_scan(step, admit, Verdict::BuildingFull, pools);
+                self.scan(venue, admit, scan, pools);
+            }
+            (Operation::LetIn(admit), Some(Outcome::Admission(_))) => {
+                let scan = self.online_scan(step, admit, Verdict::LetIn, pools);
+                self.scan(venue, admit, scan, pools);
+            }
+            (Operation::Waive { admit, scanned_at }, Some(Outcome::Admission(_))) => {
+                let scan = match scanned_at {
+                    Some(at) => Scan::offline(admit, *at),
+                    None => self.online_scan(step, admit, Verdict::LetIn, pools),
                 };
-                let at = last.map_or(step.now, |last| last.max(step.now));
-                self.scan(venue, admit, at, is_full.then_some(full), pools);
+                self.scan(venue, admit, Scan { waives: true, ..scan }, pools);
             }
             (Operation::MergeScans { scans }, Some(Outcome::Merged { .. })) => {
                 for scan in scans {
-                    self.scan(venue, &scan.admit, scan.at, None, pools);
+                    self.scan(venue, &scan.admit, Scan::offline(&scan.admit, scan.at), pools);
                 }
             }
             (Operation::Annul { device, device_seq }, Some(Outcome::Admission(_))) => {
@@ -168,6 +200,14 @@ impl Gates {
     pub(super) fn has_annulled_scan(&self, ticket: TicketId) -> bool {
         let known = self.tickets.get(&ticket);
         known.is_some_and(|ticket| ticket.scans.values().any(|scan| scan.annulled))
+    }
+
+    /// The scans that gates made while offline: ticket, device and the device's number for the scan.
+    pub(super) fn offline_scans(&self) -> impl Iterator<Item = (TicketId, String, u64)> {
+        self.tickets.iter().flat_map(|(id, ticket)| {
+            let offline = ticket.scans.iter().filter(|(_, scan)| scan.offline);
+            offline.map(|((device, number), _)| (*id, device.clone(), *number))
+        })
     }
 
     fn issue(&mut self, view: &BookingView, pools: &Pools) {
@@ -237,9 +277,19 @@ impl Gates {
         net_entries.map(|(_, people)| people).sum::<i64>() >= i64::from(definition.building_capacity)
     }
 
-    /// Records a scan, unless it was recorded before. `full` is `None` if the building has room; otherwise it is the
-    /// decision that replaces an acceptance.
-    fn scan(&mut self, venue: VenueNo, admit: &Admit, at: Timestamp, full: Option<Verdict>, pools: &Pools) {
+    /// A scan by an online gate. If the building is full, the decision `if_full` replaces an acceptance.
+    fn online_scan(&self, step: &Step, admit: &Admit, if_full: Verdict, pools: &Pools) -> Scan {
+        let after_accepted = self.accepted_scan_times(admit.ticket).map(|at| Timestamp(at.0 + 1));
+        let is_full = step.rules >= Rules::V2 && self.is_full(admit, step.now, pools);
+        Scan {
+            full: is_full.then_some(if_full),
+            offline: false,
+            ..Scan::offline(admit, after_accepted.fold(step.now, Timestamp::max))
+        }
+    }
+
+    /// Records a scan, unless it was recorded before.
+    fn scan(&mut self, venue: VenueNo, admit: &Admit, scan: Scan, pools: &Pools) {
         let name = (venue, admit.device.clone(), admit.device_seq);
         if self.scans.contains_key(&name) {
             return;
@@ -248,17 +298,13 @@ impl Gates {
         if admit.ticket.venue != venue {
             return;
         }
-        let scan = Scan {
-            at,
-            exit: admit.direction == Direction::Exit,
-            annulled: false,
-            full,
-        };
         self.change(admit.ticket, |ticket| {
             if ticket.validity.is_none() {
                 ticket.validity = validity(venue, &ticket.slot, pools);
             }
-            ticket.scans.insert((admit.device.clone(), admit.device_seq), scan);
+            if ticket.scans.len() < STORED_SCANS {
+                ticket.scans.insert((admit.device.clone(), admit.device_seq), scan);
+            }
         });
     }
 
@@ -300,7 +346,11 @@ impl Ticket {
         };
         let last = Timestamp(validity.until.0 + SAME_DAY_MARGIN).max(validity.from);
         let mut scans: Vec<(&(String, u64), &Scan)> = self.scans.iter().collect();
-        scans.sort_by_key(|(name, scan)| (scan.at.clamp(validity.from, last), *name));
+        if self.scans.values().any(|scan| scan.is_waived(validity)) {
+            scans.sort_by_key(|(name, scan)| (scan.at, *name));
+        } else {
+            scans.sort_by_key(|(name, scan)| (scan.at.clamp(validity.from, last), *name));
+        }
         let (mut inside, mut has_entered) = (false, false);
         let mut decide = |scan: &Scan| {
             if scan.annulled {
@@ -319,6 +369,10 @@ impl Ticket {
             }
             if (inside && !validity.exits_unscanned) || (has_entered && !validity.re_entry) {
                 return Verdict::Duplicate;
+            }
+            if scan.is_waived(validity) {
+                (inside, has_entered) = (true, true);
+                return Verdict::Waived;
             }
             if scan.at.0 < validity.from.0 - SAME_DAY_MARGIN || scan.at.0 > validity.until.0 + SAME_DAY_MARGIN {
                 return Verdict::WrongDay;

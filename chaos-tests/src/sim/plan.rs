@@ -62,6 +62,10 @@ pub struct VisitorPlan {
     /// The visitor buys orders through routers, and pays them at the payment provider.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub buys_orders: bool,
+    /// Staff at the visitor's gate let people in whose tickets are for another time. Scenario files without this field
+    /// keep the requests with which they were recorded.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub waives: bool,
 }
 
 impl Plan {
@@ -97,6 +101,7 @@ impl Plan {
                     steps: vec![(0, u64::MAX)],
                     only_reads: (visitors..visitors + readers).contains(&visitor),
                     buys_orders: visitor >= visitors + readers,
+                    waives: visitor < visitors && !late_answers,
                 })
                 .collect(),
             faults: faults::schedule(SeededRng::stream(seed, "faults"), span, nodes, kinds),

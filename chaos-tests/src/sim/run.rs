@@ -380,6 +380,7 @@ fn counts(
     for (name, count) in booking_changes(operations) {
         counts.insert(name, count);
     }
+    counts.extend(waivers(verdicts));
     counts.extend(orders(verdicts));
     let entries = history.entries.iter();
     let entries = entries.filter_map(|entry| codec::decode_entry(&entry.payload.0).ok());
@@ -414,6 +415,14 @@ fn counts(
     }
     counts.insert("nodes lost to damage", cluster.lost() as u64);
     counts
+}
+
+/// Numbers of waivers, new or repeated, that admitted a visitor outside the ticket's window. Invariant I6 counts them,
+/// because a response in the history says only that the visitor was accepted.
+fn waivers(verdicts: &[Verdict]) -> impl Iterator<Item = (&'static str, u64)> {
+    let of_gates = verdicts.iter().filter(|verdict| verdict.id == "I6");
+    let counts = of_gates.flat_map(|verdict| verdict.looked_at.iter().copied());
+    counts.filter(|(name, _)| name.starts_with("waived"))
 }
 
 /// Numbers of orders, legs, payments and refunds that the invariants I14 and I15 have checked.

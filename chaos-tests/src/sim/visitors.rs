@@ -146,7 +146,7 @@ impl Visitor {
             bookings: Vec::new(),
             old: Vec::new(),
             sent: Vec::new(),
-            gate: Gate::new(tickets),
+            gate: Gate::new(tickets, visits.waives),
         }
     }
 
@@ -276,15 +276,17 @@ impl Visitor {
     /// Scans tickets at a gate: asks whether to admit one, or uploads scans that were made offline.
     async fn scan(&mut self) {
         let now = START_MS + i64::try_from(self.now_ns() / 1_000_000).unwrap_or(0);
-        let Some((venue, slug, operation)) = self.gate.next_operation(&self.name, &mut self.rng, now) else {
+        let Some((venue, slug, operations)) = self.gate.next_operations(&self.name, &mut self.rng, now) else {
             return;
         };
-        let mut command = self.command(venue, operation);
-        if matches!(command.operation, Operation::MergeScans { .. }) {
-            // As the router sends it: without a key, because merging scans is idempotent.
-            (command.key, command.fingerprint) = (None, 0);
+        for operation in operations {
+            let mut command = self.command(venue, operation);
+            if matches!(command.operation, Operation::MergeScans { .. }) {
+                // As the router sends it: without a key, because merging scans is idempotent.
+                (command.key, command.fingerprint) = (None, 0);
+            }
+            self.submit(command, slug.clone()).await;
         }
-        self.submit(command, slug).await;
     }
 
     async fn change_slot(&mut self) {
@@ -479,8 +481,8 @@ pub async fn import_venues(client: &ClusterClient, deadline: Instant) -> Result<
     let definitions: Vec<_> = (0..super::museums::VENUES).map(super::museums::venue).collect();
     let slugs: Vec<String> = definitions.iter().map(|definition| definition.slug.clone()).collect();
     client.ready(deadline).await?;
-    // Orders, and catalogues with bundles, need the newest cluster version. Raising it can fail at first, because the
-    // nodes have not registered yet which versions they support.
+    // Orders, waivers and catalogues with bundles need the newest cluster version. Raising it can fail at first,
+    // because the nodes have not registered yet which versions they support.
     while let Err(error) = client.raise_version(None, "simulated", deadline).await {
         if Instant::now() >= deadline {
             return Err(error);
