@@ -288,12 +288,15 @@ pub(crate) struct Leg {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct Item {
+    /// The number by which a cancellation names this item.
+    pub(crate) line: u16,
     pub(crate) slot: String,
     pub(crate) product: String,
     pub(crate) starts_at: Parsed<Moment>,
     pub(crate) unit: String,
     pub(crate) quantity: u32,
     pub(crate) total: Money,
+    pub(crate) tax: Money,
     #[serde(default)]
     pub(crate) cancelled: bool,
 }
@@ -319,6 +322,8 @@ pub(crate) struct Refund {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct RefundTerms {
+    /// The items that can still be cancelled or changed.
+    pub(crate) lines: Vec<u16>,
     pub(crate) until: Parsed<Moment>,
     pub(crate) amount: Money,
 }

@@ -137,6 +137,27 @@ impl Purchase {
         Ok(Self { order, museums })
     }
 
+    /// Leaves out the places that cannot be changed or cancelled any more, such as those at a museum of a pass that the
+    /// buyer has visited. Returns whether there were any.
+    fn retain_refundable(&mut self) -> bool {
+        let Some(terms) = &self.order.refund_terms else {
+            return false;
+        };
+        let (mut has_others, mut tax) = (false, 0_i64);
+        for leg in &mut self.order.legs {
+            let is_refundable = |item: &Item| terms.lines.contains(&item.line);
+            has_others |= leg.items.iter().any(|item| !item.cancelled && !is_refundable(item));
+            leg.items.retain(is_refundable);
+            tax = leg
+                .items
+                .iter()
+                .map(|item| item.tax.amount)
+                .fold(tax, i64::saturating_add);
+        }
+        (self.order.total.amount, self.order.tax.amount) = (terms.amount.amount, tax);
+        has_others
+    }
+
     fn home(&self) -> &Venue {
         &self.museums[0].0
     }

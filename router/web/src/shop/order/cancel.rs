@@ -1,8 +1,9 @@
-//! Cancels a whole order, after a page that names the refund.
+//! Cancels all places of an order that can still be cancelled, after a page that names the refund.
 
 use maud::html;
 use serde_json::json;
 
+use super::tickets::with_codes;
 use super::{Purchase, back_to_order, bill, command, read};
 use crate::api::Failure;
 use crate::model::{Order, OrderStatus};
@@ -13,11 +14,15 @@ use crate::texts::t;
 
 pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     let language = visit.language;
-    let purchase = Purchase::load(visit).await?;
+    let mut purchase = Purchase::load(visit).await?;
+    let is_partial = purchase.retain_refundable();
     let Some(terms) = &purchase.order.refund_terms else {
         return Ok(back_to_order(visit, None));
     };
     let amount = language.money(terms.amount.amount, purchase.currency());
+    let lines = terms.lines.iter().filter(|_| is_partial);
+    let mut fields: Vec<_> = lines.map(|line| ("line", line.to_string())).collect();
+    fields.push(("key", new_key()));
     let main = html! {
         section {
             h1 { (t!(language, "cancel-question")) " " span { bdi { (purchase.order.reference) } } }
@@ -25,7 +30,7 @@ pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
         }
         (bill::section(visit, &purchase))
         form.pay method="post" action=(visit.path()) {
-            (hidden(&[("key", new_key())]))
+            (hidden(&fields))
             button.main {
                 @if terms.amount.amount == 0 { (t!(language, "cancel-free")) }
                 @else { (t!(language, "cancel-with-refund", amount = amount)) }
@@ -40,20 +45,32 @@ pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
 }
 
 pub(in crate::shop) async fn cancel(visit: &Visit<'_>) -> Outcome {
-    let note = match command::<Order>(visit, "cancel", &json!({})).await {
-        Ok(order) if order.status == OrderStatus::Cancelled => None,
+    let lines = visit.fields.iter().filter(|(name, _)| name == "line");
+    let lines: Vec<u16> = lines.filter_map(|(_, line)| line.parse().ok()).collect();
+    let request = match lines.is_empty() {
+        true => json!({}),
+        false => json!({ "lines": lines }),
+    };
+    let are_lines_cancelled = |order: &Order| {
+        let mut items = order.legs.iter().flat_map(|leg| &leg.items);
+        !lines.is_empty() && items.all(|item| item.cancelled || !lines.contains(&item.line))
+    };
+    let (order, note) = match command::<Order>(visit, "cancel", &request).await {
+        Ok(order) if order.status == OrderStatus::Cancelled => (order, None),
+        Ok(order) if are_lines_cancelled(&order) => (order, Some("note-partly-cancelled")),
         // Status 202: a museum has not answered yet, and the same request must be sent again.
         Ok(_) => return Err(Failure::OutcomeUnknown),
         Err(Failure::Refused(_)) => {
             let order = read(visit).await?;
             let is_partly_cancelled = order.legs.iter().flat_map(|leg| &leg.items).any(|item| item.cancelled);
-            Some(if is_partly_cancelled {
+            let note = if is_partly_cancelled {
                 "note-partly-cancelled"
             } else {
                 "note-cancel-refused"
-            })
+            };
+            (order, Some(note))
         }
         Err(failure) => return Err(failure),
     };
-    Ok(back_to_order(visit, note))
+    Ok(with_codes(back_to_order(visit, note), &order))
 }

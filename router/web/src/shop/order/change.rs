@@ -5,6 +5,7 @@ use maud::html;
 use serde::Deserialize;
 use serde_json::json;
 
+use super::tickets::with_codes;
 use super::{Entry, Purchase, back_to_order, command, pay};
 use crate::api::{Failure, Refusal};
 use crate::model::{Money, Order};
@@ -192,10 +193,11 @@ fn mistake(visit: &Visit<'_>, code: &str) -> Mistake {
 }
 
 pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
-    let purchase = Purchase::load(visit).await?;
+    let mut purchase = Purchase::load(visit).await?;
     if purchase.order.refund_terms.is_none() {
         return Ok(back_to_order(visit, None));
     }
+    purchase.retain_refundable();
     let Some(change) = Change::of(visit, &purchase).await? else {
         return Ok(choose_museum(visit, &purchase));
     };
@@ -246,7 +248,7 @@ pub(in crate::shop) async fn change(visit: &Visit<'_>) -> Outcome {
     };
     match command::<Order>(visit, "rebook", &change.request(visit.field("keep").is_some())).await {
         Ok(order) if order.exchange.is_some() => pay::begin(visit, &order).await,
-        Ok(_) => Ok(back_to_order(visit, Some("note-changed"))),
+        Ok(order) => Ok(with_codes(back_to_order(visit, Some("note-changed")), &order)),
         Err(Failure::Refused(Refusal { code, .. })) => {
             let mut fields = change.fields();
             fields.push(("refused".to_owned(), code));

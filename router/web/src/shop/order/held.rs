@@ -42,7 +42,8 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong_email: Option<&
             (notice(&t!(language, "not-paid-yet")))
         }
         section.until #hold data-address=(address) data-seconds=(seconds) data-length=(length)
-            data-strip=(t!(language, "strip", count = places, time = &*until)) data-continue=(t!(language, "continue")) {
+            data-strip=(t!(language, "strip", count = places, time = &*until)) data-continue=(t!(language, "continue"))
+            data-last=(t!(language, "note-no-more-time")) {
             h1 { (t!(language, "yours-for")) " " span.clock role="timer" { (format!("{}:{:02}", seconds / 60, seconds % 60)) } }
             div.row {
                 form #extend method="post" action={ (address) "/extend" } {
@@ -51,6 +52,7 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong_email: Option<&
                 }
                 form #release method="post" action={ (address) "/release" } { button { (t!(language, "release")) } }
             }
+            (send_status(language))
             p.deadline.quiet { (t!(language, "held-until", time = &*until)) }
             p.unseen #announcement role="status" data-five=(t!(language, "minutes-left", minutes = 5))
                 data-two=(t!(language, "minutes-left", minutes = 2)) data-one=(t!(language, "minutes-left", minutes = 1))

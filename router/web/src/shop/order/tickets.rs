@@ -6,11 +6,12 @@ use http::HeaderName;
 use http::header::REFRESH;
 use maud::{Markup, html};
 use qrcode::{Color, EcLevel, QrCode};
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::pay::POLL_SECONDS;
 use super::{Entry, Purchase, bill, note};
 use crate::language::Language;
-use crate::model::Ticket;
+use crate::model::{Order, Ticket};
 use crate::response::{Response, ResponseExt as _};
 use crate::shop::layout::{Frame, hidden, network_link, send_status, venue_name};
 use crate::shop::plate;
@@ -23,8 +24,17 @@ const PAGE_SIZE: usize = 30;
 /// Width of the white border of a code in modules, as the standard requires.
 const QUIET_ZONE: usize = 4;
 
-/// Tells the service worker to keep this page for visits without a network.
+/// Tells the service worker to keep this page for visits without a network. The value identifies the order's valid
+/// codes: the worker deletes the order's pages that it has kept with another one.
 const KEEP: HeaderName = HeaderName::from_static("rotunda-keep");
+
+/// Adds the order's codes to a response. After a form, the service worker then deletes pages with old codes, even if
+/// the request for the next page fails.
+pub(super) fn with_codes(response: Response, order: &Order) -> Response {
+    let valid = order.tickets.iter().filter(|ticket| ticket.status != "void");
+    let codes: String = valid.filter_map(|ticket| ticket.qr.as_deref()).collect();
+    response.with(KEEP, &format!("{:x}", xxh3_64(codes.as_bytes())))
+}
 
 pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, is_payment_unknown: bool) -> Response {
     let (language, order) = (visit.language, &purchase.order);
@@ -98,7 +108,7 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, is_payment_unknown: b
     };
     match is_exchanging {
         true => frame.render(visit, &main).with(REFRESH, POLL_SECONDS),
-        false => frame.render(visit, &main).with(KEEP, "1"),
+        false => with_codes(frame.render(visit, &main), order),
     }
 }
 
@@ -172,7 +182,7 @@ fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
                     }
                     p {
                         strong { (entry.unit_name(language, &ticket.unit)) } " "
-                        @if ticket.status == "used" { span { (t!(language, "used")) } " " }
+                        @if matches!(&*ticket.status, "inside" | "used") { span { (t!(language, "used")) } " " }
                         span { (t!(language, "number-of", number = number, count = count)) }
                     }
                     p.printed { (entry.when(language)) " " bdi { (purchase.order.reference) } }
