@@ -6,6 +6,8 @@
 #[allow(dead_code, reason = "shared with the other tests, which use more of it")]
 #[path = "http_api/fake_cluster.rs"]
 mod fake_cluster;
+#[path = "http_api/fake_sessions.rs"]
+mod fake_sessions;
 #[allow(dead_code, reason = "shared with the other tests, which use more of it")]
 #[path = "http_api/scripted_provider.rs"]
 mod scripted_provider;

@@ -108,7 +108,8 @@ impl Sessions {
         };
         // A token can sign in again by itself. A gate that was signed in by a link cannot, so it is never displaced.
         let may_displace = |known: &SessionRecord| is_sibling(known) && (!is_link || known.cookie.is_none());
-        let limits: [(usize, &dyn Fn(&SessionRecord) -> bool); 3] = [
+        type Counts<'a> = &'a dyn Fn(&SessionRecord) -> bool;
+        let limits: [(usize, Counts<'_>); 3] = [
             (most_siblings, &is_sibling),
             (MAX_NETWORK_SESSIONS, &is_of_network),
             (MAX_CLUSTER_SESSIONS, &|_| true),

@@ -415,7 +415,7 @@ impl Backend for FakeCluster {
             let mut shard = self.shard.lock();
             let now = shard.now;
             shard.changes += 1;
-            let outcome = crate::sessions::apply(&mut shard.sessions, change, now);
+            let outcome = crate::fake_sessions::apply(&mut shard.sessions, change, now);
             fault.map_or(Ok(outcome), |_| Err(ClientError::Unavailable))
         }
         .boxed()

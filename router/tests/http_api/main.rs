@@ -11,6 +11,7 @@ mod availability_stream;
 mod browsers;
 mod contract;
 mod fake_cluster;
+mod fake_sessions;
 mod gate_units;
 mod golden_script;
 mod http2;

@@ -75,9 +75,10 @@ impl Known<'_> {
 }
 
 impl Worker {
-    fn payment<'a>(&'a self, order: &'a OrderView, index: u16) -> Result<Known<'a>, Progress> {
+    /// The error says why this router cannot take the payment's next step.
+    fn payment<'a>(&'a self, order: &'a OrderView, index: u16) -> Result<Known<'a>, String> {
         let record = &order.order.payments[usize::from(index)];
-        let later = |problem: String| Progress::Later(format!("order {}: {problem}", order.reference));
+        let later = |problem: String| format!("order {}: {problem}", order.reference);
         let provider = self.providers.get(&record.provider).ok_or_else(|| {
             later(format!(
                 "this router has no payment provider `{}`; add it to the settings of a router",
@@ -110,7 +111,7 @@ impl Worker {
     pub(super) async fn create_payment(&self, order: &OrderView, index: u16) -> Progress {
         let known = match self.payment(order, index) {
             Ok(known) => known,
-            Err(later) => return later,
+            Err(problem) => return Progress::Later(problem),
         };
         match self.create_at_provider(order, &known).await {
             Ok(created) => Progress::Reports(vec![Report::PaymentCreated {
@@ -159,11 +160,7 @@ impl Worker {
     /// # Errors
     /// With the reason, if the provider does not answer.
     pub async fn client_secret(&self, order: &OrderView, index: u16) -> Result<Option<crate::Secret>, String> {
-        let known = match self.payment(order, index) {
-            Ok(known) => known,
-            Err(Progress::Later(problem)) => return Err(problem),
-            Err(_) => return Ok(None),
-        };
+        let known = self.payment(order, index)?;
         let created = self.create_at_provider(order, &known).await;
         let created = created.map_err(|error| error.to_string())?;
         // In a later round, or after a day, the provider creates another payment, which no worker would read.
@@ -174,7 +171,7 @@ impl Worker {
     pub(super) async fn read_payment(&self, order: &OrderView, index: u16) -> Progress {
         let known = match self.payment(order, index) {
             Ok(known) => known,
-            Err(later) => return later,
+            Err(problem) => return Progress::Later(problem),
         };
         let Some(payment) = known.at_provider() else {
             return self.create_payment(order, index).await;
@@ -188,7 +185,7 @@ impl Worker {
     pub(super) async fn capture_payment(&self, order: &OrderView, index: u16) -> Progress {
         let known = match self.payment(order, index) {
             Ok(known) => known,
-            Err(later) => return later,
+            Err(problem) => return Progress::Later(problem),
         };
         let Some(payment) = known.at_provider() else {
             return Progress::Nothing;
@@ -226,7 +223,7 @@ impl Worker {
     pub(super) async fn void_payment(&self, order: &OrderView, index: u16) -> Progress {
         let known = match self.payment(order, index) {
             Ok(known) => known,
-            Err(later) => return later,
+            Err(problem) => return Progress::Later(problem),
         };
         let Some(payment) = known.at_provider() else {
             return Progress::Nothing;
@@ -317,7 +314,7 @@ impl Worker {
         let refund = &order.order.state.refunds[usize::from(index)];
         let known = match self.payment(order, refund.payment) {
             Ok(known) => known,
-            Err(later) => return later,
+            Err(problem) => return Progress::Later(problem),
         };
         let Some(payment) = known.at_provider() else {
             return Progress::Nothing;

@@ -26,12 +26,7 @@ async fn buy(router: &TestRouter, body: &str) -> String {
 async fn read(router: &TestRouter, order: &str) -> (Value, u64) {
     let before = router.cluster.calls.load(Ordering::Relaxed);
     let found = router.get(order).await.json();
-    (
-        found,
-        (router.cluster.calls.load(Ordering::Relaxed) - before)
-            .try_into()
-            .unwrap(),
-    )
+    (found, router.cluster.calls.load(Ordering::Relaxed) - before)
 }
 
 #[tokio::test]
