@@ -8,6 +8,8 @@ import { TIMEOUT_MS, until } from './until.js';
 /** Statuses after which the API asks clients to repeat a request with the same key. */
 const RETRY_STATUSES = [429, 503, 504];
 const RETRY_MS = 100;
+/** How long a router keeps its list of bundles. */
+const BUNDLE_CACHE_MS = 30_000;
 const DAY_MS = 86_400_000;
 
 /** The date `days` days from now in a time zone, such as `2027-01-16`. */
@@ -87,11 +89,15 @@ export class Api {
     return this.call('DELETE', path, undefined, headers);
   }
 
-  /** Imports a catalogue, given as an object, and waits until the router knows its venues. */
+  /** Imports a catalogue, given as an object, and waits until the router knows its venues and bundles. */
   async importCatalogue(catalogue) {
     const result = await this.put('/v1/admin/network', catalogue);
     for (const { id } of catalogue.venues) {
       await until(() => this.get(`/v1/venues/${id}`), `the router serves the venue ${id}`);
+    }
+    const isListed = async (id) => (await this.get('/v1/bundles')).bundles.some((bundle) => bundle.id === id);
+    for (const { id } of catalogue.bundles ?? []) {
+      await until(() => isListed(id), `the router serves the bundle ${id}`, { timeout: BUNDLE_CACHE_MS + TIMEOUT_MS });
     }
     return result;
   }

@@ -11,8 +11,19 @@ import { TIMEOUT_MS } from './until.js';
 
 const PROGRAM_NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 
+/** Chromium reads only the last `--disable-features`, so this list begins with the one that Playwright passes. */
+const DISABLED_FEATURES = [
+  'AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
+  'LensOverlay,MediaRouter,PaintHolding,SuppressFullscreenFromUnfocusedView,ThirdPartyStoragePartitioning',
+  'AvoidCorsURLLoaderRestartOnRedirect,OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch',
+  // A toolbar that nobody sees and a spare process for each context take a quarter of a story's processor time.
+  'PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI',
+  'WebUIReloadButton,WebUIToolbar,SpareRendererForSitePerProcess,RenderDocument',
+];
+
 /** These flags turn off all background activity. Only loopback addresses resolve, so no request leaves the machine. */
 const FLAGS = [
+  `--disable-features=${DISABLED_FEATURES}`,
   '--disable-gpu',
   '--disable-quic',
   '--no-first-run',
@@ -33,11 +44,15 @@ const DEVICES = {
 /** The contexts without JavaScript. */
 export const scriptlessContexts = new WeakSet();
 
-/** Starts a headless Chromium from the PATH, with additional command-line `flags`. */
-export async function startBrowser({ flags = [] } = {}) {
+/**
+ * Starts a headless Chromium from the PATH, with additional command-line `flags`. With `backForwardCache` the back button
+ * restores a page as it was left, as in people's browsers. Playwright's locators do not work in such a page.
+ */
+export async function startBrowser({ flags = [], backForwardCache = false } = {}) {
   const browser = await chromium.launch({
     executablePath: findChromium(),
     args: [...FLAGS, ...flags],
+    ignoreDefaultArgs: backForwardCache ? ['--disable-back-forward-cache'] : [],
     // cleanup.js turns signals into an exit, on which Playwright kills the browser.
     handleSIGINT: false,
     handleSIGTERM: false,

@@ -19,11 +19,14 @@ import { ownOrigins } from './problems.js';
  */
 const INVALID_RESPONSE = 'HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\n';
 
-/** Serves `handler(request, response)` on a free loopback port until the story `t` ends. Returns the address. */
-export async function serve(t, handler) {
+/**
+ * Serves `handler(request, response)` on a free loopback port until the story `t` ends. Returns the address. Browsers
+ * ignore ports when they compare sites, so only the `host` `localhost` makes the server a third party to the cluster.
+ */
+export async function serve(t, handler, { host = '127.0.0.1' } = {}) {
   const server = createServer(handler).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const url = `http://127.0.0.1:${server.address().port}`;
+  const url = `http://${host}:${server.address().port}`;
   ownOrigins.add(url);
   // Closed after the story's pages, which would otherwise log errors for their open requests.
   afterStory(
@@ -45,7 +48,7 @@ export async function startProxy(t, target) {
 }
 
 class CountingProxy {
-  /** `{ method, path, headers, body, status, bytes, fault }` of each request since the last `reset`, by arrival. */
+  /** `{ method, path, headers, body, status, responseHeaders, bytes, fault }` of each request since `reset`. */
   requests = [];
   #target;
   #rules = [];
@@ -103,6 +106,11 @@ class CountingProxy {
     });
   }
 
+  /** Forwards matching requests, and removes the header `name` from their responses. */
+  hideHeader(match, name, { times } = {}) {
+    return this.#addRule('hideHeader', match, times, (response, record) => this.#relay(response, record, name));
+  }
+
   /** Fails all requests that are under way, such as event streams. */
   dropConnections() {
     for (const response of this.#responses) fail(response);
@@ -129,6 +137,7 @@ class CountingProxy {
       headers,
       body: await buffer(request),
       status: undefined,
+      responseHeaders: undefined,
       fault: undefined,
       // A connection carries one response at a time, so the difference belongs to this one.
       get bytes() {
@@ -156,18 +165,21 @@ class CountingProxy {
       const options = { method, path, headers: withoutHopHeaders(headers), agent: this.#agent };
       const request = sendRequest(this.#target, options, (upstream) => {
         record.status = upstream.statusCode;
+        record.responseHeaders = upstream.headers;
         resolve(upstream);
       });
       request.on('error', reject).end(body);
     });
   }
 
-  async #relay(response, record) {
+  async #relay(response, record, hiddenHeader) {
     const upstream = await this.#forward(record);
     if (!this.#responses.has(response)) return void upstream.destroy();
     response.once('close', () => upstream.destroy());
+    const headers = withoutHopHeaders(upstream.headers);
+    if (hiddenHeader) delete headers[hiddenHeader];
     // An event stream may send its headers long before its first event.
-    response.writeHead(upstream.statusCode, withoutHopHeaders(upstream.headers)).flushHeaders();
+    response.writeHead(upstream.statusCode, headers).flushHeaders();
     upstream.pipe(response);
     await finished(upstream);
   }

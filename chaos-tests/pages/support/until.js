@@ -20,7 +20,7 @@ export async function until(condition, what = String(condition), { timeout = TIM
       try {
         const value = await Promise.race([condition(), limit]);
         if (value) return value;
-        cause = undefined;
+        if (!isOver) cause = undefined;
       } catch (error) {
         cause = error;
       }
