@@ -151,6 +151,15 @@ test('a pass that was used at one museum is refunded for the other, by the amoun
   await untilMoney(money, { captured: 0, refunded: 1900 });
 });
 
+test('a ticket shows the number that the gate takes instead of its code', async (t) => {
+  const { ana, order } = await withTickets(t);
+  const numbers = await ana.page.locator('.ticket .number').allTextContents();
+  assert.deepEqual(
+    numbers.map((number) => number.replaceAll(' ', '')),
+    order.tickets.map(({ id }) => id),
+  );
+});
+
 test('lost tickets are found by the booking number as people type it', async (t) => {
   const [ana, { id, reference }] = await Promise.all([arrive(t), paidOrder(ownDay())]);
   const lookUp = async (number, email) => {
@@ -162,6 +171,7 @@ test('lost tickets are found by the booking number as people type it', async (t)
   await ana.go('/shop/en/tides');
   await ana.follow(ana.link('Find your tickets'));
   await lookUp(reference, 'other@example.org');
+  await ana.link('Privacy').waitFor();
   await ana.page.locator('[role=alert]:focus').getByText('No booking has this number').waitFor();
   assert.equal(await ana.page.getByLabel('Booking number').inputValue(), reference);
 

@@ -5,7 +5,7 @@ use rotunda_router::access::RouteClass;
 use rotunda_router::config::Config;
 use rotunda_router::limits::rate_limit::LimitSetting;
 
-use crate::test_router::{Answer, TestRouter, config, request};
+use crate::test_router::{Answer, TestRouter, claim, config, request};
 
 const MUSEUM: &str = "/shop/en/lisbon-tides";
 const FORM: [(&str, &str); 1] = [("content-type", "application/x-www-form-urlencoded")];
@@ -188,4 +188,54 @@ async fn nonsense_in_forms_breaks_no_page_and_holds_nothing() {
         // A refusal is stored under its key.
         assert!(is_sent_to_cluster || router.cluster.state_hash() == before, "{fields}");
     }
+}
+
+/// Sends a form, and returns the address that it leads to.
+async fn submit(router: &TestRouter, path: &str, fields: &str, number: u32) -> String {
+    let form = format!("{fields}&key=bae8a55e-4216-427a-8e35-{number:012}");
+    let answer = router.request("POST", path, &FORM, form).await;
+    assert_eq!(answer.status, 303, "{}", text(&answer));
+    answer.header("location").to_owned()
+}
+
+/// The fields for one member at this time of a day on sale.
+fn member_at(time: &str) -> String {
+    format!("venue=lisbon-tides&product=general&n.member=1&slot=general@2026-12-01T{time}%2B00:00")
+}
+
+#[tokio::test]
+async fn member_changes_the_time_by_entering_the_code_again() {
+    let router = TestRouter::with_orders(config()).await;
+    let claim = claim("2100-01-01T00:00:00Z");
+    let order = submit(
+        &router,
+        "/shop/en/hold",
+        &format!("{}&claim={claim}", member_at("10:00")),
+        1,
+    )
+    .await;
+    assert_eq!(submit(&router, &format!("{order}/pay"), "", 2).await, order);
+    let (change, later) = (format!("{order}/change"), member_at("12:00"));
+    let without_code = router.get(&format!("{change}?step=check&{later}")).await;
+    assert!(text(&without_code).contains("enter your membership code"));
+    assert!(text(&without_code).contains("id=\"claim\""));
+    let checked = router.get(&format!("{change}?step=check&{later}&claim={claim}")).await;
+    assert!(text(&checked).contains("Change at no cost") && !text(&checked).contains("name=\"keep\""));
+    let changed = submit(&router, &change, &format!("{later}&claim={claim}"), 3).await;
+    assert!(text(&router.get(&changed).await).contains("Tue 1 Dec, 12:00"));
+}
+
+#[tokio::test]
+async fn buyer_gets_tickets_although_the_key_for_addresses_is_missing() {
+    let contact_keys_file = Some("missing-contact-keys".into());
+    let settings = Config {
+        contact_keys_file,
+        ..config()
+    };
+    let router = TestRouter::with_orders(settings).await;
+    let fields = format!("{}&claim={}", member_at("10:00"), claim("2100-01-01T00:00:00Z"));
+    let order = submit(&router, "/shop/en/hold", &fields, 1).await;
+    submit(&router, &format!("{order}/pay"), "email=ana@example.org", 2).await;
+    let tickets = router.get(&order).await;
+    assert!(text(&tickets).contains("Code of ticket 1") && !text(&tickets).contains("your e-mail address"));
 }

@@ -87,17 +87,20 @@ impl Client<'_> {
         }
         let response = self.api.call(request.body(body).map_err(|_| Failure::NotFound)?).await;
         let status = response.status();
+        if status.is_success() {
+            return Ok(response.into_body());
+        }
+        let refusal: Refusal = serde_json::from_slice(response.body()).unwrap_or_default();
         match status.as_u16() {
-            200..300 => Ok(response.into_body()),
+            // Only an operator can end this, so a retry is useless. Buyers then pay without an e-mail address.
+            503 if refusal.code == "contacts_unavailable" => Err(Failure::Refused(refusal)),
             429 | 503 => {
                 let seconds = response.headers().get(RETRY_AFTER);
                 let seconds = seconds.and_then(|value| value.to_str().ok()?.parse().ok());
                 let seconds = seconds.unwrap_or(2);
                 Err(Failure::Busy { status, seconds })
             }
-            400..500 => Err(Failure::Refused(
-                serde_json::from_slice(response.body()).unwrap_or_default(),
-            )),
+            400..500 => Err(Failure::Refused(refusal)),
             _ => Err(Failure::OutcomeUnknown),
         }
     }

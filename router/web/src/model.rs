@@ -330,6 +330,7 @@ pub(crate) struct RefundTerms {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct Ticket {
+    pub(crate) id: String,
     pub(crate) venue: String,
     pub(crate) slot: String,
     pub(crate) unit: String,

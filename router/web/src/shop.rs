@@ -40,7 +40,7 @@ pub(crate) async fn answer(visit: &Visit<'_>) -> Response {
         Page::Form => form::show(visit).await,
         Page::Hold => hold::place(visit).await,
         Page::Review => hold::review(visit).await,
-        Page::Lookup => Ok(order::lookup::show(visit)),
+        Page::Lookup => Ok(order::lookup::show(visit).await),
         Page::FindOrder => order::lookup::find(visit).await,
         Page::Return => order::lookup::return_from_payment(visit).await,
         Page::Order => order::show(visit).await,

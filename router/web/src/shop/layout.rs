@@ -8,7 +8,7 @@ use super::plate;
 use super::visit::{Visit, with_query};
 use crate::assets;
 use crate::language::{LANGUAGES, Language};
-use crate::model::{Links, Venue};
+use crate::model::Venue;
 use crate::response::{self, Caching, HTML, Response, ResponseExt as _};
 use crate::texts::t;
 
@@ -88,7 +88,7 @@ impl<'a> Frame<'a> {
                     div class=(page_class) {
                         @if !self.bar.0.is_empty() { nav.bar aria-label=(t!(language, "shop")) { (self.bar) } }
                         main #main { (main) }
-                        (footer(visit, self.links(&venues)))
+                        (footer(visit, self.provider(&venues)))
                     }
                 }
             }
@@ -97,10 +97,10 @@ impl<'a> Frame<'a> {
         response::ok(HTML, self.caching, page.0).with_policy(&policy)
     }
 
-    /// The legal links of the page's museum, or those that all its museums have in common.
-    fn links(&self, venues: &[&'a Venue]) -> Option<&'a Links> {
-        let first = &venues.first()?.links;
-        (self.venue.is_some() || venues.iter().all(|venue| venue.links == *first)).then_some(first)
+    /// The museum whose legal links the page has: its own, or the first if all its museums have the same links.
+    fn provider(&self, venues: &[&'a Venue]) -> Option<&'a Venue> {
+        let first = *venues.first()?;
+        (self.venue.is_some() || venues.iter().all(|venue| venue.links == first.links)).then_some(first)
     }
 }
 
@@ -119,9 +119,9 @@ fn policy(visit: &Visit<'_>, venue: Option<&Venue>, style: &str, picture_origins
     )
 }
 
-fn footer(visit: &Visit<'_>, links: Option<&Links>) -> Markup {
+fn footer(visit: &Visit<'_>, provider: Option<&Venue>) -> Markup {
     let language = visit.language;
-    let legal = links.into_iter().flat_map(|links| {
+    let legal = provider.into_iter().flat_map(|Venue { links, .. }| {
         let all = [
             ("terms", &links.terms),
             ("privacy", &links.privacy),
@@ -130,12 +130,14 @@ fn footer(visit: &Visit<'_>, links: Option<&Links>) -> Markup {
         all.into_iter().filter_map(|(id, url)| Some((id, url.as_ref()?)))
     });
     let legal: Vec<_> = legal.collect();
+    let venue: Vec<_> = provider.iter().map(|venue| ("venue", &venue.id)).collect();
+    let lookup = with_query(&format!("/order/{}", language.tag), &venue);
     html! {
         footer.foot {
             @if visit.settings.stores_contacts || !legal.is_empty() {
                 ul.legal {
                     @if visit.settings.stores_contacts {
-                        li { a href={ "/order/" (language.tag) } target=[top(visit)] { (t!(language, "lookup")) } }
+                        li { a href=(lookup) target=[top(visit)] { (t!(language, "lookup")) } }
                     }
                     @for (id, url) in legal { li { a href=(url) target=[top(visit)] { (t!(language, id)) } } }
                 }

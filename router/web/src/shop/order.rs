@@ -13,7 +13,7 @@ pub(super) mod pay;
 mod tickets;
 
 use http::Method;
-use maud::Markup;
+use maud::{Markup, html};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
@@ -167,7 +167,15 @@ impl Purchase {
     }
 
     fn frame(&self, visit: &Visit<'_>, title: impl Into<String>) -> Frame<'_> {
-        Frame::of(visit, self.home(), title)
+        let frame = Frame::of(visit, self.home(), title);
+        let bar = self.with_reference(visit, &frame.bar);
+        Frame { bar, ..frame }
+    }
+
+    /// A page's bar with the order's reference. It is shown before the payment too, because a buyer who does not come
+    /// back from the provider needs it to find the tickets.
+    fn with_reference(&self, visit: &Visit<'_>, link: &Markup) -> Markup {
+        html! { (link) " " span { (t!(visit.language, "booking")) " " bdi #reference { (self.order.reference) } } }
     }
 
     /// The slots of the order. Cancelled places count only if the whole order is cancelled.

@@ -25,7 +25,7 @@ pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     fields.push(("key", new_key()));
     let main = html! {
         section {
-            h1 { (t!(language, "cancel-question")) " " span { bdi { (purchase.order.reference) } } }
+            h1 { (t!(language, "cancel-question")) }
             p.lead { (t!(language, "cancel-why")) }
         }
         (bill::section(visit, &purchase))

@@ -56,7 +56,7 @@ impl<'a> Change<'a> {
                 .sum()
         };
         let present: Vec<_> = offer.units.iter().map(|unit| Some(count(&unit.id))).collect();
-        let can_be_ordered = |id: &str| offer.units.iter().any(|unit| unit.id == id && unit.requires.is_none());
+        let can_be_ordered = |id: &str| offer.units.iter().any(|unit| unit.id == id);
         let may_change_people =
             is_one_slot && purchase.order.bundle.is_none() && entry.items.iter().all(|item| can_be_ordered(&item.unit));
         let mut selection = Selection::read(visit, &offer);
@@ -82,6 +82,14 @@ impl<'a> Change<'a> {
         let mut fields = self.selection.fields(&self.offer);
         fields.push(("venue".to_owned(), self.entry.venue.id.clone()));
         fields
+    }
+
+    /// Whether the same tickets only move to another slot. Tickets that require a claim are ordered again instead,
+    /// because the museum needs the claim for the new slot.
+    fn keeps_people(&self) -> bool {
+        let mut tickets = self.selection.tickets(&self.offer);
+        let is_plain = self.selection.party == self.present && tickets.all(|(unit, _)| unit.requires.is_none());
+        is_plain || !self.may_change_people
     }
 
     /// The body of the request that exchanges the places.
@@ -151,7 +159,7 @@ impl<'a> Change<'a> {
         let mut fields = self.fields();
         fields.extend(self.selection.claim.clone().map(|claim| ("claim".to_owned(), claim)));
         // Decided here, so that a retry sends the same request although the order has changed by then.
-        if self.selection.party == self.present {
+        if self.keeps_people() {
             fields.push(("keep".to_owned(), "people".to_owned()));
         }
         fields.push(("key".to_owned(), new_key()));
@@ -207,7 +215,7 @@ pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     if visit.field("step").is_none() {
         return change.form(visit, &[]).await;
     }
-    let keeps_people = change.selection.party == change.present;
+    let keeps_people = change.keeps_people();
     let mut mistakes = change.selection.mistakes(visit.language, &change.offer);
     mistakes.retain(|mistake| !keeps_people || mistake.field == "time");
     if !mistakes.is_empty() {

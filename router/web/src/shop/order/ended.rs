@@ -47,7 +47,7 @@ pub(super) fn cancelled(visit: &Visit<'_>, purchase: &Purchase) -> Response {
     let language = visit.language;
     let main = html! {
         section data-hold-ended {
-            h1 { (t!(language, "cancelled")) " " span { bdi { (purchase.order.reference) } } }
+            h1 { (t!(language, "cancelled")) }
             p.lead { (t!(language, "cancelled-why")) }
             (bill::refunds(language, purchase))
         }

@@ -9,25 +9,28 @@ use crate::api::Failure;
 use crate::model::OrderId;
 use crate::response::{Response, ResponseExt as _};
 use crate::shop::Outcome;
-use crate::shop::layout::{Frame, Mistake, summary};
+use crate::shop::layout::{Frame, Mistake, hidden, summary};
 use crate::shop::visit::Visit;
 use crate::texts::t;
 
-pub(in crate::shop) fn show(visit: &Visit<'_>) -> Response {
+pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Response {
     let expired = visit
         .field("expired")
         .map(|_| Mistake::new(t!(visit.language, "return-expired"), "reference"));
-    form(visit, expired.as_slice())
+    form(visit, expired.as_slice()).await
 }
 
-fn form(visit: &Visit<'_>, mistakes: &[Mistake]) -> Response {
+/// The field `venue` names the museum whose legal links the page has. All museums are searched.
+async fn form(visit: &Visit<'_>, mistakes: &[Mistake]) -> Response {
     let language = visit.language;
+    let venue = visit.venue(visit.field("venue").unwrap_or_default()).await.ok();
     let main = html! {
         (summary(language, mistakes))
         section {
             h1 { (t!(language, "lookup")) }
             p.lead { (t!(language, "lookup-why")) }
             form.pay method="post" action={ "/order/" (language.tag) } {
+                @if let Some(venue) = &venue { (hidden(&[("venue", &venue.id)])) }
                 p.field {
                     label for="reference" { (t!(language, "reference")) }
                     input #reference name="reference" dir="ltr" required maxlength="100" autocomplete="off"
@@ -44,7 +47,11 @@ fn form(visit: &Visit<'_>, mistakes: &[Mistake]) -> Response {
             }
         }
     };
-    Frame::plain(visit, t!(language, "lookup")).render(visit, &main)
+    let frame = Frame {
+        others: venue.iter().collect(),
+        ..Frame::plain(visit, t!(language, "lookup"))
+    };
+    frame.render(visit, &main)
 }
 
 async fn look_up(visit: &Visit<'_>, request: &serde_json::Value) -> Outcome {
@@ -62,7 +69,9 @@ pub(in crate::shop) async fn find(visit: &Visit<'_>) -> Outcome {
         ),
         other => return other,
     };
-    Ok(form(visit, &[Mistake::new(text, "reference")]).with_status(status))
+    Ok(form(visit, &[Mistake::new(text, "reference")])
+        .await
+        .with_status(status))
 }
 
 pub(in crate::shop) async fn return_from_payment(visit: &Visit<'_>) -> Outcome {

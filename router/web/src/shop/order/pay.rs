@@ -35,7 +35,7 @@ pub(in crate::shop) async fn pay(visit: &Visit<'_>) -> Outcome {
     begin(visit, &order).await
 }
 
-/// Returns false if the text is no e-mail address.
+/// Returns false if the text is no e-mail address. After any other refusal the buyer pays without one.
 async fn store_contact(visit: &Visit<'_>, email: &str) -> Result<bool, Failure> {
     let (path, contact) = (
         api_path(visit)? + "/contact",
@@ -43,7 +43,7 @@ async fn store_contact(visit: &Visit<'_>, email: &str) -> Result<bool, Failure> 
     );
     match visit.api.send(Method::PUT, &path, None, &contact).await {
         Ok(OrderId { .. }) => Ok(true),
-        Err(Failure::Refused(refusal)) => Ok(refusal.pointer() != "/email"),
+        Err(Failure::Refused(refusal)) => Ok(refusal.code != "invalid_body"),
         Err(failure) => Err(failure),
     }
 }

@@ -99,10 +99,7 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, is_payment_unknown: b
     let frame = Frame {
         others: purchase.museums.iter().map(|(venue, _)| venue).collect(),
         plate: Some(plate::plate(purchase.home(), "plate aside")),
-        bar: html! {
-            (network_link(visit, purchase.home())) " "
-            span.reference { (t!(language, "booking")) " " bdi #reference { (order.reference) } }
-        },
+        bar: purchase.with_reference(visit, &network_link(visit, purchase.home())),
         script: "tickets.js",
         ..purchase.frame(visit, t!(language, "title-own-tickets", when = when))
     };
@@ -185,6 +182,8 @@ fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
                         @if matches!(&*ticket.status, "inside" | "used") { span { (t!(language, "used")) } " " }
                         span { (t!(language, "number-of", number = number, count = count)) }
                     }
+                    // The gate's staff type this if the code cannot be read.
+                    p.number dir="ltr" translate="no" { (in_groups(&ticket.id)) }
                     p.printed { (entry.when(language)) " " bdi { (purchase.order.reference) } }
                 }
             }
@@ -199,6 +198,12 @@ fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
             }
         }
     }
+}
+
+/// A ticket's id in groups of four characters.
+fn in_groups(id: &str) -> String {
+    let groups: Vec<_> = id.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
+    groups.join(" ")
 }
 
 /// A code as one line for each row of modules. Relative moves repeat often, so they compress well.
