@@ -140,10 +140,12 @@ again: programs ## measures how late retries of old commands and new bookings af
 	@$(CARGO) build $(FLAGS) --bins
 	@'$(BIN)/rotunda-bench' again $(MEASURED) $(AGAIN_ARGS)
 
-picture: setup ## takes the README's pictures of the admin page
+picture: setup ## takes the README's pictures of shop, gate and admin page
 	@.ci/setup browser
 	@$(CARGO) build $(FLAGS) --bins
 	@$(CARGO) test $(FLAGS) --test e2e -- --ignored --nocapture overview::picture
+	@.ci/setup node
+	@CARGO='$(CARGO)' .ci/stories chaos-tests/pages/pictures.js
 
 goals: programs ## measures the performance goals S1 to S9 (one hour)
 	@.ci/setup peers || true

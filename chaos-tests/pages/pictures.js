@@ -1,0 +1,34 @@
+/** Takes the README's pictures of the shop and the gate, with the demo's museums. `make picture` runs this. */
+
+import { test } from 'node:test';
+
+import { dayFromNow, setUpStories } from './support/index.js';
+
+const { cluster, api, browser } = await setUpStories({ nodes: 1, shards: 1 });
+
+const pathOf = (name) => new URL(`../../docs/pictures/${name}.png`, import.meta.url).pathname;
+
+test('the shop', async (t) => {
+  const { page } = await browser.open(t, { device: 'desktop' });
+  await page.goto(`${cluster.url}/shop/en/lisbon-tides/general/${dayFromNow(32).slice(0, 7)}?n.adult=2&n.child=1`);
+  await page.locator('.scripted').waitFor();
+  await page.screenshot({ path: pathOf('shop') });
+});
+
+test('the gate', async (t) => {
+  // This museum never closes, so one of its tickets is valid now.
+  const venue = 'lord-howe-reef';
+  const { products } = await api.get(`/v1/venues/${venue}/products`);
+  const slots = await api.slots(venue, products[0].id, dayFromNow(0, 'Australia/Lord_Howe'));
+  const slot = slots.find(({ ends_at }) => Date.parse(ends_at) > Date.now() + 60_000);
+  const { tickets } = await api.book({ venue, slot: slot.id, units: { adult: 1 }, channel: 'counter' });
+  const { path } = await api.post(`/v1/admin/venues/${venue}/sign-in-links`, { name: 'South door', role: 'gate' });
+
+  const { page } = await browser.open(t, { device: 'phone' });
+  await page.goto(cluster.url + path);
+  await page.getByRole('button', { name: 'Start scanning' }).click();
+  await page.getByRole('button', { name: 'Type code' }).waitFor();
+  await page.keyboard.type(`${tickets[0].qr}\n`);
+  await page.getByText('Let in', { exact: true }).waitFor();
+  await page.screenshot({ path: pathOf('gate'), scale: 'css' });
+});
