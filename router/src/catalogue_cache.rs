@@ -61,17 +61,18 @@ impl CachedCatalogue {
 }
 
 /// Marks a copy as being refreshed until it is dropped, which also happens if the request is cancelled.
-struct Refreshing<'a>(&'a CachedCatalogue);
+struct Refreshing<'a>(&'a AtomicBool);
 
 impl<'a> Refreshing<'a> {
-    fn begin(copy: &'a CachedCatalogue) -> Option<Self> {
-        (!copy.is_refreshing.swap(true, Ordering::Relaxed)).then_some(Self(copy))
+    fn begin(is_refreshing: &'a AtomicBool) -> Option<Self> {
+        // Not `then_some`: it would create the guard in any case, and dropping it would clear another request's mark.
+        (!is_refreshing.swap(true, Ordering::Relaxed)).then(|| Self(is_refreshing))
     }
 }
 
 impl Drop for Refreshing<'_> {
     fn drop(&mut self) {
-        self.0.is_refreshing.store(false, Ordering::Relaxed);
+        self.0.store(false, Ordering::Relaxed);
     }
 }
 
@@ -122,7 +123,10 @@ impl CatalogueCache {
             return self.fetch(backend, venue, at_least, deadline).await;
         };
         // One request refreshes the copy; the others use the old one meanwhile.
-        let Some(_refreshing) = (age(&copy) >= self.max_age).then(|| Refreshing::begin(&copy)).flatten() else {
+        let Some(_refreshing) = (age(&copy) >= self.max_age)
+            .then(|| Refreshing::begin(&copy.is_refreshing))
+            .flatten()
+        else {
             return Ok(Some(copy));
         };
         // Use a short timeout: a shard without a quorum must not delay visitors who only browse.
@@ -235,4 +239,19 @@ pub(crate) fn memory_bytes(definition: &VenueDefinition) -> usize {
     let mut encoded = Vec::new();
     encoding::encode_venue(definition, &mut encoded);
     2 * encoded.len() + size_of::<VenueDefinition>()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_one_request_refreshes_a_copy_however_many_try() {
+        let is_refreshing = AtomicBool::new(false);
+        let first = Refreshing::begin(&is_refreshing);
+        assert!(first.is_some());
+        assert!((0..3).all(|_| Refreshing::begin(&is_refreshing).is_none()));
+        drop(first);
+        assert!(Refreshing::begin(&is_refreshing).is_some());
+    }
 }
