@@ -97,8 +97,9 @@ async fn shared_page_repeats_no_key_or_claim_from_its_address() {
 async fn cached_page_needs_no_call_of_the_api() {
     let router = with_one_request_for_each_visitor().await;
     let path = format!("{MUSEUM}/general");
-    // The visitor's quota is too small for this page's calls. The cache is emptied once a second, which can happen
-    // between the two requests.
+    assert_eq!(from_a_visitor(&router, "/v1/venues").await.status, 200);
+    // The visitor's quota is now used up, so a call would be refused. The cache is emptied once a second, which can
+    // happen between the two requests.
     for _ in 0..20 {
         assert_eq!(router.get(&path).await.status, 200);
         if from_a_visitor(&router, &format!("{path}?utm_source=poster"))

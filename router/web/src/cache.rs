@@ -1,67 +1,64 @@
-//! Keeps rendered pages that are the same for all visitors, so that a rush on one page renders it once a second.
+//! Keeps values for up to a second, so that a rush on one page does its work once a second: rendered pages that are the
+//! same for all visitors, and the parsed responses of the API that such pages are made of.
 
 use std::collections::HashMap;
+use std::hash::Hash;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use crate::response::Response;
-
-/// How long a page is kept.
+/// How long a value is kept.
 const LIFETIME: Duration = Duration::from_secs(1);
 
-/// Maximum size of the cache. When it is full, further pages are rendered for each request.
+/// Maximum size of a cache. When it is full, further values are made for each request.
 const MAX_BYTES: usize = 4 << 20;
 
-/// What an entry needs besides its address and body: mostly headers.
+/// What an entry needs besides the bytes that its owner states, such as the headers of a page.
 const ENTRY_BYTES: usize = 1 << 10;
 
-/// The address of a page, and whether the response is compressed.
-type Key = (String, bool);
+#[derive(Debug)]
+pub(crate) struct Cache<K, V>(Mutex<Generation<K, V>>);
 
-#[derive(Debug, Default)]
-pub(crate) struct PageCache(Mutex<Generation>);
-
-/// The pages that were rendered since `begun`. They are dropped together, so no entry needs an age of its own.
-#[derive(Debug, Default)]
-struct Generation {
-    begun: Option<Instant>,
-    pages: HashMap<Key, Response>,
+/// The values that were made since `begun`. They are dropped together, so no entry needs an age of its own.
+#[derive(Debug)]
+struct Generation<K, V> {
+    begun: Instant,
+    values: HashMap<K, V>,
     bytes: usize,
 }
 
-impl Generation {
+impl<K, V> Generation<K, V> {
     fn is_over(&self, now: Instant) -> bool {
-        self.begun.is_none_or(|begun| now.duration_since(begun) >= LIFETIME)
+        now.duration_since(self.begun) >= LIFETIME
     }
 }
 
-impl PageCache {
-    pub(crate) fn get(&self, key: &Key) -> Option<Response> {
-        self.get_at(key, Instant::now())
+impl<K: Eq + Hash, V: Clone> Cache<K, V> {
+    pub(crate) fn new(now: Instant) -> Self {
+        let values = HashMap::new();
+        Self(Mutex::new(Generation {
+            begun: now,
+            values,
+            bytes: 0,
+        }))
     }
 
-    pub(crate) fn insert(&self, key: Key, page: &Response) {
-        self.insert_at(key, page, Instant::now());
-    }
-
-    fn get_at(&self, key: &Key, now: Instant) -> Option<Response> {
+    pub(crate) fn get(&self, key: &K, now: Instant) -> Option<V> {
         let generation = self.0.lock();
-        generation.pages.get(key).filter(|_| !generation.is_over(now)).cloned()
+        generation.values.get(key).filter(|_| !generation.is_over(now)).cloned()
     }
 
-    fn insert_at(&self, key: Key, page: &Response, now: Instant) {
+    /// Keeps the result of `value` if there is room for `bytes`, the size of key and value.
+    pub(crate) fn insert(&self, key: K, bytes: usize, now: Instant, value: impl FnOnce() -> V) {
         let mut generation = self.0.lock();
         if generation.is_over(now) {
-            generation.pages.clear();
-            (generation.begun, generation.bytes) = (Some(now), 0);
+            generation.values.clear();
+            (generation.begun, generation.bytes) = (now, 0);
         }
-        let bytes = generation.bytes + key.0.len() + page.body().len() + ENTRY_BYTES;
-        if bytes <= MAX_BYTES && !generation.pages.contains_key(&key) {
+        let bytes = generation.bytes + bytes + ENTRY_BYTES;
+        if bytes <= MAX_BYTES {
             generation.bytes = bytes;
-            // A copy, because the buffer of the original may be much larger than its content.
-            let page = page.clone().map(|body| bytes::Bytes::copy_from_slice(&body));
-            generation.pages.insert(key, page);
+            generation.values.insert(key, value());
         }
     }
 }
@@ -70,26 +67,23 @@ impl PageCache {
 mod tests {
     use super::*;
 
-    fn key(number: usize) -> Key {
-        (format!("/shop/en/{number}"), true)
+    #[test]
+    fn value_is_dropped_after_its_lifetime() {
+        let now = Instant::now();
+        let cache = Cache::new(now);
+        cache.insert(1, 4, now, || "page");
+        assert_eq!(cache.get(&1, now + LIFETIME / 2), Some("page"));
+        assert_eq!(cache.get(&1, now + LIFETIME), None);
     }
 
     #[test]
-    fn page_is_dropped_after_its_lifetime() {
-        let (cache, now) = (PageCache::default(), Instant::now());
-        cache.insert_at(key(1), &Response::new("page".into()), now);
-        assert!(cache.get_at(&key(1), now + LIFETIME / 2).is_some());
-        assert!(cache.get_at(&key(1), now + LIFETIME).is_none());
-    }
-
-    #[test]
-    fn full_cache_keeps_no_further_page_until_the_others_expire() {
-        let (cache, now) = (PageCache::default(), Instant::now());
-        let page = Response::new(vec![0; MAX_BYTES / 2].into());
-        cache.insert_at(key(1), &page, now);
-        cache.insert_at(key(2), &page, now);
-        assert!(cache.get_at(&key(1), now).is_some() && cache.get_at(&key(2), now).is_none());
-        cache.insert_at(key(2), &page, now + LIFETIME);
-        assert!(cache.get_at(&key(2), now + LIFETIME).is_some());
+    fn full_cache_keeps_no_further_value_until_the_others_expire() {
+        let now = Instant::now();
+        let cache = Cache::new(now);
+        cache.insert(1, MAX_BYTES / 2, now, || "first");
+        cache.insert(2, MAX_BYTES / 2, now, || "second");
+        assert_eq!((cache.get(&1, now), cache.get(&2, now)), (Some("first"), None));
+        cache.insert(2, MAX_BYTES / 2, now + LIFETIME, || "second");
+        assert_eq!(cache.get(&2, now + LIFETIME), Some("second"));
     }
 }

@@ -19,13 +19,16 @@ mod shop;
 mod staff;
 mod texts;
 
+use std::time::Instant;
+
 use bytes::Bytes;
 use http::Request;
 
 pub use api::Api;
 pub use route::{ROUTES, Route, Template};
 
-use cache::PageCache;
+use api::ResponseCache;
+use cache::Cache;
 use response::Response;
 use route::Target;
 
@@ -44,16 +47,19 @@ pub struct Settings {
 #[derive(Debug)]
 pub struct Site {
     settings: Settings,
-    cache: PageCache,
+    /// Shared pages by their address, and by whether they are compressed.
+    pages: Cache<(String, bool), Response>,
+    responses: ResponseCache,
 }
 
 impl Site {
-    /// A site with an empty cache.
+    /// A site with empty caches.
     #[must_use]
     pub fn new(settings: Settings) -> Self {
         Self {
             settings,
-            cache: PageCache::default(),
+            pages: Cache::new(Instant::now()),
+            responses: Cache::new(Instant::now()),
         }
     }
 
@@ -82,15 +88,19 @@ impl Site {
         request: &Request<Bytes>,
         accepts_gzip: bool,
     ) -> Response {
-        let visit = shop::Visit::new(api, &self.settings, page, route, request);
+        let visit = shop::Visit::new(api, self, page, route, request);
         let key = page.is_shared().then(|| (visit.address(), accepts_gzip));
-        if let Some(cached) = key.as_ref().and_then(|key| self.cache.get(key)) {
+        if let Some(cached) = key.as_ref().and_then(|key| self.pages.get(key, Instant::now())) {
             return cached;
         }
         // Boxed, so that a cached page does not pay for the size of this future.
-        let response = response::compress(Box::pin(shop::answer(&visit)).await, accepts_gzip);
+        let response = Box::pin(shop::answer(&visit)).await;
+        let response = response::compress(response, accepts_gzip.then(|| visit.effort()));
         if let Some(key) = key.filter(|_| response.status().is_success()) {
-            self.cache.insert(key, &response);
+            let bytes = key.0.len() + response.body().len();
+            // A copy, because the buffer of the original may be much larger than its content.
+            let copy = || response.clone().map(|body| Bytes::copy_from_slice(&body));
+            self.pages.insert(key, bytes, Instant::now(), copy);
         }
         response
     }

@@ -57,7 +57,7 @@ pub(crate) struct VenuePage {
 }
 
 /// A venue, or its shorter entry in a list.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Venue {
     pub(crate) id: String,
@@ -93,14 +93,14 @@ impl Venue {
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Opening {
     pub(crate) days: Vec<String>,
     pub(crate) from: String,
     pub(crate) to: String,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Theme {
     pub(crate) colour: Option<String>,
     pub(crate) dark_colour: Option<String>,
@@ -108,14 +108,14 @@ pub(crate) struct Theme {
     pub(crate) picture: Option<String>,
 }
 
-#[derive(Debug, Default, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq)]
 pub(crate) struct Links {
     pub(crate) terms: Option<String>,
     pub(crate) privacy: Option<String>,
     pub(crate) imprint: Option<String>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Products {
     pub(crate) products: Vec<Product>,
 }
@@ -207,7 +207,7 @@ impl Status {
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Days {
     pub(crate) days: Vec<Day>,
 }
@@ -218,12 +218,12 @@ pub(crate) struct Day {
     pub(crate) status: Status,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Availability {
     pub(crate) slots: Vec<Slot>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Slot {
     pub(crate) id: String,
     pub(crate) starts_at: Parsed<Moment>,

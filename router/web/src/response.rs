@@ -108,18 +108,27 @@ impl ResponseExt for Response {
     }
 }
 
-/// Compresses the body of a page, if the client accepts gzip.
-pub(crate) fn compress(response: Response, accepts_gzip: bool) -> Response {
+/// How hard a page is compressed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Effort {
+    /// Much faster, and somewhat larger.
+    Quick,
+    Normal,
+}
+
+/// Compresses the body of a page. `effort` is `None` if the client does not accept gzip.
+pub(crate) fn compress(response: Response, effort: Option<Effort>) -> Response {
     thread_local! {
-        // Reused, because a new compressor allocates and clears 300 KB.
-        static COMPRESSOR: RefCell<DeflateEncoder<Vec<u8>>> =
-            RefCell::new(DeflateEncoder::new(Vec::new(), Compression::new(2)));
+        // One for each effort. They are reused, because a new compressor allocates and clears 300 KB.
+        static COMPRESSORS: RefCell<[DeflateEncoder<Vec<u8>>; 2]> =
+            RefCell::new([1, 4].map(|level| DeflateEncoder::new(Vec::new(), Compression::new(level))));
     }
     let plain = response.body();
-    if !accepts_gzip || plain.len() < MIN_COMPRESSED_BYTES {
+    let Some(effort) = effort.filter(|_| plain.len() >= MIN_COMPRESSED_BYTES) else {
         return response;
-    }
-    let deflated = COMPRESSOR.with_borrow_mut(|compressor| {
+    };
+    let deflated = COMPRESSORS.with_borrow_mut(|compressors| {
+        let compressor = &mut compressors[effort as usize];
         compressor.get_mut().extend_from_slice(&GZIP_HEADER);
         compressor.write_all(plain)?;
         compressor.reset(Vec::new())
@@ -151,7 +160,7 @@ mod tests {
     #[test]
     fn reused_compressor_writes_whole_gzip_streams() {
         for text in ["first page ".repeat(9_000), "second page ".repeat(40)] {
-            let response = compress(ok(HTML, Caching::Never, text.clone()), true);
+            let response = compress(ok(HTML, Caching::Never, text.clone()), Some(Effort::Quick));
             let mut read = String::new();
             let mut decoder = flate2::read::GzDecoder::new(&response.body()[..]);
             decoder.read_to_string(&mut read).unwrap();

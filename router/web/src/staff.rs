@@ -4,7 +4,7 @@
 use http::HeaderName;
 
 use crate::assets;
-use crate::response::{self, Caching, HTML, Response, ResponseExt as _};
+use crate::response::{self, Caching, Effort, HTML, Response, ResponseExt as _};
 use crate::route::is_id;
 
 const POLICY: &str = "script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; manifest-src 'self'; \
@@ -30,5 +30,5 @@ pub(crate) fn shell(path: &str, venue: &str, accepts_gzip: bool) -> Response {
     let response = response::ok(content_type, caching, text)
         .with_policy(POLICY)
         .with(HeaderName::from_static("permissions-policy"), "camera=(self)");
-    response::compress(response, accepts_gzip)
+    response::compress(response, accepts_gzip.then_some(Effort::Normal))
 }

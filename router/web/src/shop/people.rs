@@ -1,5 +1,7 @@
 //! The names of ticket types in the visitor's language, and the part of a form that asks for their numbers.
 
+use std::borrow::Cow;
+
 use maud::{Markup, html};
 
 use super::layout::catalogue_text;
@@ -48,14 +50,17 @@ pub(super) fn name<'a>(language: &Language, unit: &'a Unit, all: &[Unit]) -> (St
 
 /// `2 adults`, or `2 × Night owl` with a name of the catalogue.
 pub(super) fn counted(language: &Language, unit: &Unit, all: &[Unit], count: u32) -> String {
-    match own_word(language, unit, all) {
-        Some(word) => t!(language, &format!("count-{word}"), count = count),
-        None => {
-            let name = language.isolate(&name(language, unit, all).0);
-            t!(language, "named-count", count = count, name = name)
-        }
+    counter(language, unit, all)(count).into_owned()
+}
+
+/// [`counted`] for several numbers of one unit.
+fn counter(language: &Language, unit: &Unit, all: &[Unit]) -> impl Fn(u32) -> Cow<'static, str> {
+    let own = own_word(language, unit, all).map(|word| format!("count-{word}"));
+    let own = own.ok_or_else(|| language.isolate(&name(language, unit, all).0));
+    move |count| match &own {
+        Ok(id) => t!(language, id, count = count),
+        Err(name) => t!(language, "named-count", count = count, name = name),
     }
-    .into_owned()
 }
 
 /// `2 adults, 1 child`, in the element that `form.js` keeps up to date.
@@ -99,7 +104,7 @@ pub(super) fn fields(language: &Language, offer: &Offer, selection: &Selection) 
 fn row(language: &Language, offer: &Offer, unit: &Unit, count: Option<u32>) -> Markup {
     let (field, (name, tag)) = (unit_field(&unit.id), name(language, unit, &offer.units));
     let max = unit.max_quantity.unwrap_or(u32::MAX).min(offer.limits().1);
-    let samples = PLURAL_SAMPLES.map(|count| counted(language, unit, &offer.units, count));
+    let samples = PLURAL_SAMPLES.map(counter(language, unit, &offer.units));
     let isolated = language.isolate(&name);
     html! {
         li {

@@ -52,14 +52,17 @@ impl Schedule {
         }
         .first_of_month();
         let (from, to) = (month.max(today), month.last_of_month().min(last));
-        let Days { mut days } = visit.api.get(&range("days", from, to)).await?;
+        let Days { mut days } = visit.api.get_recent(&range("days", from, to)).await?;
         let first_free = |days: &[Day]| days.iter().find(|day| day.status.can_be_booked()).map(|day| day.day.0);
         let mut day = match choice {
             DayChoice::Day(day) => Some(day),
             _ => first_free(&days),
         };
         if day.is_none() && choice == DayChoice::First && to < last {
-            let later: Days = visit.api.get(&range("days", to.saturating_add(1.day()), last)).await?;
+            let later: Days = visit
+                .api
+                .get_recent(&range("days", to.saturating_add(1.day()), last))
+                .await?;
             if let Some(found) = first_free(&later.days) {
                 (day, month, days) = (Some(found), found.first_of_month(), later.days);
                 days.retain(|day| day.day.0.first_of_month() == month);
@@ -69,7 +72,7 @@ impl Schedule {
             Some(day) => {
                 visit
                     .api
-                    .get::<Availability>(&range("availability", day, day))
+                    .get_if_changed::<Availability>(&range("availability", day, day))
                     .await?
                     .slots
             }

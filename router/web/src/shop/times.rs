@@ -126,8 +126,8 @@ impl Times<'_> {
             status => month::word(status).map(|word| t!(language, word)),
         };
         // When the clocks go back, an hour occurs twice.
-        let is_same_time = |other: &&Slot| other.starts_at.0.local == start.local;
-        let is_ambiguous = self.schedule.slots.iter().filter(is_same_time).count() > 1;
+        let is_twin = |other: &Slot| other.starts_at.0.offset != start.offset && other.starts_at.0.local == start.local;
+        let is_ambiguous = self.schedule.slots.iter().any(is_twin);
         html! {
             label {
                 input type="radio" name=(field_name("slot", self.index)) value=(slot.id) required

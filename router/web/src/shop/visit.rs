@@ -5,12 +5,12 @@ use http::header::{HOST, ORIGIN};
 use http::{Method, Request, StatusCode};
 use jiff::Timestamp;
 
-use crate::Settings;
 use crate::api::{Api, Client, Failure};
 use crate::language::{LANGUAGES, Language};
 use crate::model::{Bundle, Bundles, Product, Products, Venue};
-use crate::response::{self, Response};
+use crate::response::{self, Effort, Response};
 use crate::route::{Page, Route, is_id};
+use crate::{Settings, Site};
 
 /// Maximum number of fields that are read from a query or a form.
 const MAX_FIELDS: usize = 256;
@@ -32,7 +32,7 @@ pub(crate) struct Visit<'a> {
 impl<'a> Visit<'a> {
     pub(crate) fn new(
         api: &'a dyn Api,
-        settings: &'a Settings,
+        site: &'a Site,
         page: Page,
         route: &'a Route,
         request: &'a Request<Bytes>,
@@ -50,11 +50,15 @@ impl<'a> Visit<'a> {
             fields: fields
                 .filter(|(name, _)| !page.is_shared() || is_shared(name))
                 .collect(),
-            api: Client { api, language },
+            api: Client {
+                api,
+                language,
+                cache: &site.responses,
+            },
             now: Timestamp::now(),
             page,
             language,
-            settings,
+            settings: &site.settings,
             route,
             request,
         }
@@ -63,6 +67,14 @@ impl<'a> Visit<'a> {
     /// The path with the fields that the page reads.
     pub(crate) fn address(&self) -> String {
         with_query(self.path(), &self.fields)
+    }
+
+    /// A form with a visitor's own choices in its address is the one page that a rush renders again and again.
+    pub(crate) fn effort(&self) -> Effort {
+        match self.page == Page::Form && !self.fields.is_empty() {
+            true => Effort::Quick,
+            false => Effort::Normal,
+        }
     }
 
     pub(super) fn path(&self) -> &str {
@@ -128,12 +140,12 @@ impl<'a> Visit<'a> {
     }
 
     pub(super) async fn venue(&self, id: &str) -> Result<Venue, Failure> {
-        self.api.get(&format!("/v1/venues/{}", checked(id)?)).await
+        self.api.get_recent(&format!("/v1/venues/{}", checked(id)?)).await
     }
 
     pub(super) async fn products(&self, venue: &str) -> Result<Vec<Product>, Failure> {
         let path = format!("/v1/venues/{}/products", checked(venue)?);
-        Ok(self.api.get::<Products>(&path).await?.products)
+        Ok(self.api.get_recent::<Products>(&path).await?.products)
     }
 
     /// The bundles that can be ordered: those in one currency, whose id no other network uses.
