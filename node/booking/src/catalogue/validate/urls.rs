@@ -4,8 +4,8 @@
 //! of browsers: a host is an ASCII name or an IPv4 address (a policy cannot name an IPv6 address), and there is no user
 //! name. Each error is the `detail` of a problem.
 
+use core::net::Ipv4Addr;
 use std::fmt::{self, Write};
-use std::net::Ipv4Addr;
 
 use crate::catalogue::bounds::MAX_URL;
 
