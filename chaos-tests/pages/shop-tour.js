@@ -108,7 +108,7 @@ export async function tour(visitor, orders, { lang, typed = 'nothing' }, inspect
     'change: form': [order('tickets', '/change'), '#choice'],
     'change: check': [order('tickets', `/change${query({ slot: otherSlot, 'n.adult': 3, step: 'check' })}`), '.facts'],
     cancel: [order('both', '/cancel'), 'form[action$=cancel]'],
-    cancelled: [order('cancelled'), '[data-hold-ended] h1 bdi'],
+    cancelled: [order('cancelled'), '[data-hold-ended] h1:not(:has(span)) + .lead'],
     'not found': [`/shop/${lang}/${encodeURIComponent(typed)}`, 'main > section:last-child > h1 + p:last-child'],
   };
   const faults = [];
