@@ -193,9 +193,14 @@ test('two tabs admit a ticket once, and an emptied store gets a new device id', 
   const results = await Promise.all([gate.scan(ticket.qr), other.scan(ticket.qr)]);
   assert.deepEqual(results.map((result) => result.split(' |')[0]).sort(), ['go: Let in', 'stop: Used']);
   await Promise.all([gate.reconnect(), other.reconnect()]);
-  assert.deepEqual((await recorded(ticket)).sort(), ['accepted', 'duplicate']);
-
+  // Either tab may have read the clock first. If the refused scan has the earlier time, the server accepts it and the
+  // gate annuls it. In both cases the scan that let the visitor in, which was stored first, is the accepted one.
   const [before] = await gate.storedScans();
+  const { scans } = await api.get(`/v1/tickets/${ticket.id}`);
+  const [admitted, refused] = scans.sort((one, next) => one.device_seq - next.device_seq);
+  assert.deepEqual([scans.length, admitted.device_seq, admitted.result], [2, before.seq, 'accepted']);
+  assert.match(refused.result, /^(duplicate|annulled)$/);
+
   await other.page.close();
   await gate.page.evaluate(() => new Promise((done) => (indexedDB.deleteDatabase('rotunda-gate').onsuccess = done)));
   assert.equal(await gate.scan(later.qr), LET_IN);
