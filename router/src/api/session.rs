@@ -102,7 +102,7 @@ impl<'a> Session<'a> {
 /// `Rotunda-Staff: 1`. A code works once; only a retry with the same `Idempotency-Key` gets the cookie again, for as
 /// long as the link would have been valid. Needs cluster version 7.
 #[utoipa::path(
-    post, path = "/v1/session", tag = "sessions", request_body = SignIn,
+    post, path = "/v1/session", tag = "sessions", request_body(content = Option<SignIn>),
     params(("Idempotency-Key" = Option<String>, Header, description = "With a code: a new random UUID, and the same one for retries")),
     responses(
         (status = 201, body = Session, headers(("Set-Cookie" = String, description = "The cookie of the session"))),
