@@ -34,6 +34,7 @@ use crate::auth::cookie::{self, Cookie};
 use crate::auth::session::{Found, cookie_digest, find};
 use crate::auth::{self, NoSession};
 use crate::folded_text::folded;
+use crate::idempotency::Key;
 
 /// Lifetime of a session: a working day.
 const LIFETIME: Duration = Duration::from_hours(12);
@@ -122,7 +123,11 @@ pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem
     }
     let pending = match &code {
         Some(code) => links::redemption(&call, &map, code)?,
-        None => token_session(&call)?,
+        None => {
+            // A token needs no key, but a malformed one is refused, as at every route.
+            Key::of(&call.headers, &call.caller)?;
+            token_session(&call)?
+        }
     };
     if dry_run {
         let expires_at = after(&call, lifetime(pending.holder.role));
