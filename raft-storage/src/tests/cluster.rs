@@ -390,7 +390,7 @@ async fn learner_receiving_snapshot(storages: &[TestStorage; 2], transfers: &Tra
 /// The log keeps ten entries, and the disks are almost empty. Some hundred entries are written while the snapshot is
 /// sent, and more after it has arrived. The entries after the snapshot must still be in the log. Otherwise the learner
 /// would need another snapshot, which would take as long, and so on.
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn one_snapshot_suffices_during_continuous_writes() {
     let transfers = Transfers {
         started: Arc::default(),
