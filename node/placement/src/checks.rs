@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::history::History;
 use crate::layout::{GroupIx, HostIx, Layout};
 use crate::required::Required;
+use crate::spread::Keep;
 use crate::status::named;
 use crate::{Observation, Reason, Survive};
 
@@ -108,14 +109,14 @@ pub fn check_move(seen: &Observation, shard: u64, from: u32, to: u32, force: boo
     ))
 }
 
-/// Checks that these nodes can leave, together with those that are already leaving, by simulating all their moves.
-pub fn check_leave(seen: &Observation, nodes: &BTreeSet<u32>) -> Result<(), Refusal> {
+/// See [`crate::Planner::check_leave`].
+pub(crate) fn check_leave(seen: &Observation, history: &History, nodes: &BTreeSet<u32>) -> Result<(), Refusal> {
     let mut seen = seen.clone();
     let mut is_new = false;
     for (_, node) in seen.nodes.iter_mut().filter(|(id, _)| nodes.contains(id)) {
         is_new |= !std::mem::replace(&mut node.leaving, true);
     }
-    let mut layout = Layout::new(&seen, &History::default()).simulation();
+    let mut layout = Layout::new(&seen, history).simulation();
     for node in nodes {
         member(&layout, *node)?;
     }
@@ -160,12 +161,10 @@ pub fn check_leave(seen: &Observation, nodes: &BTreeSet<u32>) -> Result<(), Refu
             layout.enter(group, Some(from), None, Reason::Leave);
         }
     }
-    // One node's move can make room in a zone for another's, so passes repeat. `make_room` is left out: it is the
-    // reserve for a drain whose jobs end in another order than here.
     let mut required = Required::default();
     loop {
         required.moves.clear();
-        required.leave(&mut layout);
+        required.repair_and_leave(&mut layout);
         if required.moves.is_empty() {
             break;
         }
@@ -203,8 +202,9 @@ pub(crate) fn obstacle(layout: &Layout, group: GroupIx) -> &'static str {
     if hosts.is_empty() {
         return "each node that stays has a replica already. Add a node.";
     }
-    let risk = layout.flaws(group).risk();
-    hosts.retain(|host| is_repair || layout.flaws_after(group, from, Some(*host)).risk() <= risk);
+    let before = layout.flaws(group);
+    hosts
+        .retain(|host| is_repair || Keep::Survival.allows(entry, before, layout.flaws_after(group, from, Some(*host))));
     if hosts.is_empty() {
         return "too many replicas would share a zone or region. Add a node in the zone that loses one.";
     }

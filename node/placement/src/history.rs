@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::{Observation, Transfer};
+use crate::spread::Risk;
+use crate::{Observation, Survive, Transfer};
 
 /// The most that the time between two steps counts. After a longer gap this process was paused and observed nothing.
 const MAX_GAP: Duration = Duration::from_secs(4);
@@ -51,6 +52,9 @@ pub(crate) struct NodeHistory {
 pub(crate) struct ShardHistory {
     /// Since when it has had fewer replicas than at the founding.
     pub(crate) short_since: Option<Duration>,
+    pub(crate) leaderless_since: Option<Duration>,
+    /// See `Group::risk_before_leave`, and the setting by which it was measured.
+    pub(crate) risk_before_leave: Option<(Risk, Survive)>,
     /// The last size that a leader has reported.
     pub(crate) bytes: u64,
     /// Commands a second.
@@ -143,6 +147,7 @@ impl History {
         for (id, shard) in &seen.shards {
             let past = self.shards.entry(*id).or_default();
             track(&mut past.short_since, shard.replicas.len() < shard.founded_with, clock);
+            track(&mut past.leaderless_since, shard.leader.is_none(), clock);
             if seen.settings.on_sale_rate == 0 {
                 past.on_sale_at = None;
             }

@@ -5,10 +5,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::history::{History, LEADER_COST, NodeHistory, ShardHistory};
+use crate::spread::Risk;
 use crate::{Move, Observation, Reason, Settings, Shard, Survive};
 
 /// The most open jobs into a node, and the most out of it. Further moves wait.
 pub(crate) const JOBS_PER_NODE: usize = 2;
+/// The job of a shard that has had no leader for this long does not count for [`JOBS_PER_NODE`]. It can neither advance
+/// nor be cancelled, and two such jobs would stop the repair of all other shards of their node.
+const STALLED_AFTER: Duration = Duration::from_secs(30);
 /// A new replica needs twice its size of free disk space, for its data and for compaction, and this margin. That is at
 /// least what the receiver of a snapshot demands (`raft-storage/src/snapshot.rs`).
 const DISK_MARGIN: u64 = 256 << 20;
@@ -66,6 +70,8 @@ pub(crate) struct Host {
     pub(crate) cost: f64,
     /// 0 if unknown.
     pub(crate) disk_size: u64,
+    /// Capacity that is kept for moves of repair and leave that have not started.
+    pub(crate) reserved: usize,
     disk_free: u64,
     /// Replicas that are not in `groups`, but use capacity until their job ends.
     departing: usize,
@@ -87,6 +93,9 @@ pub(crate) struct Group<'a> {
     pub(crate) on_sale: bool,
     /// For how long it has had fewer replicas than at the founding.
     pub(crate) short_for: Duration,
+    /// Its risk when the last node began to leave. The drain may return to it, so it can undo an improvement that has
+    /// used the only room for another shard.
+    pub(crate) risk_before_leave: Risk,
     pub(crate) bytes: u64,
     /// Commands a second for each replica. The leader's extra cost is spread over all, since leaders move separately.
     pub(crate) work: f64,
@@ -106,7 +115,12 @@ impl Host {
     }
 
     pub(crate) fn has_capacity(&self) -> bool {
-        self.groups.len() + self.departing < self.capacity
+        self.groups.len() + self.departing + self.reserved < self.capacity
+    }
+
+    /// Whether it has capacity once the open jobs have ended.
+    pub(crate) fn will_have_capacity(&self) -> bool {
+        self.groups.len() + self.reserved < self.capacity
     }
 
     pub(crate) fn has_disk_for(&self, bytes: u64) -> bool {
@@ -146,7 +160,34 @@ impl<'a> Layout<'a> {
             let home = region.and_then(|region| Some((*region, *zones_of_region.get(region)?)));
             layout.add_group(*id, shard, home, history);
         }
+        layout.add_risks_before_leave(history);
         layout
+    }
+
+    /// Measures the risks if a node begins to leave, and takes them from the history while nodes are leaving.
+    fn add_risks_before_leave(&mut self, history: &History) {
+        let Some(shortest) = self.hosts.iter().filter_map(|host| host.leaving).min() else {
+            return;
+        };
+        for index in 0..self.groups.len() {
+            let group = &self.groups[index];
+            let risk = if shortest.is_zero() {
+                // The risk of surplus replicas is no measure for those that stay.
+                (group.replicas.len() <= group.wanted).then(|| self.flaws(index).risk())
+            } else {
+                let known = history.shards.get(&group.id).and_then(|past| past.risk_before_leave);
+                known.and_then(|(risk, survive)| (survive == self.settings.survive).then_some(risk))
+            };
+            self.groups[index].risk_before_leave = risk.unwrap_or_default();
+        }
+    }
+
+    /// Stores what [`Self::add_risks_before_leave`] needs in the next step.
+    pub(crate) fn remember_risks(&self, history: &mut History) {
+        // After `History::observe` both have the same shards.
+        for (group, past) in self.groups.iter().zip(history.shards.values_mut()) {
+            past.risk_before_leave = Some((group.risk_before_leave, self.settings.survive));
+        }
     }
 
     /// Returns the regions' numbers by name.
@@ -232,6 +273,7 @@ impl<'a> Layout<'a> {
             busy: shard.job.is_some() || replicas.len() < shard.replicas.len(),
             on_sale: history.is_on_sale(past),
             short_for: history.since(past.short_since).unwrap_or_default(),
+            risk_before_leave: Risk::default(),
             bytes: shard.leader.as_ref().map_or(past.bytes, |leader| leader.bytes),
             work: past.rate.value * (1.0 + (LEADER_COST - 1.0) / wanted as f64),
             replicas: Vec::with_capacity(replicas.len() + 1),
@@ -249,16 +291,16 @@ impl<'a> Layout<'a> {
         let hosted = |host: &HostIx| self.groups[index].replicas.contains(host);
         let from = job.from.and_then(|node| self.host(node)).filter(hosted);
         let to = job.to.and_then(|node| self.host(node)).filter(|host| !hosted(host));
-        if !job.cancelling {
-            self.enter(index, from, to, job.reason);
-            return;
-        }
+        let slots = usize::from(history.since(past.leaderless_since) < Some(STALLED_AFTER));
         if let Some(from) = from {
-            self.hosts[from].jobs_out += 1;
+            self.hosts[from].jobs_out += slots;
         }
         if let Some(to) = to {
-            self.hosts[to].jobs_in += 1;
-            self.hosts[to].departing += 1;
+            self.hosts[to].jobs_in += slots;
+            self.hosts[to].departing += usize::from(job.cancelling);
+        }
+        if !job.cancelling {
+            self.move_replica(index, from, to);
         }
     }
 
@@ -322,26 +364,17 @@ impl<'a> Layout<'a> {
 
     /// Enters a move: as an open job, or in a simulation as a completed one.
     pub(crate) fn enter(&mut self, group: GroupIx, from: Option<HostIx>, to: Option<HostIx>, reason: Reason) -> Move {
-        let open = usize::from(!self.simulated);
-        if let Some(from) = from {
-            let (host, entry) = (&mut self.hosts[from], &mut self.groups[group]);
-            entry.replicas.retain(|replica| *replica != from);
-            host.groups.retain(|hosted| *hosted != group);
-            host.bytes -= entry.bytes as f64;
-            host.work -= entry.work;
-            host.jobs_out += open;
-            host.departing += open;
-        }
-        if let Some(to) = to {
-            self.add_replica(group, to);
-            let host = &mut self.hosts[to];
-            host.disk_free = host.disk_free.saturating_sub(self.groups[group].bytes);
-            host.jobs_in += open;
-        }
+        self.move_replica(group, from, to);
         if self.simulated {
             self.replace_removed_leader(group);
         } else {
             self.groups[group].busy = true;
+            if let Some(from) = from {
+                self.hosts[from].jobs_out += 1;
+            }
+            if let Some(to) = to {
+                self.hosts[to].jobs_in += 1;
+            }
         }
         let id = |host: HostIx| self.hosts[host].id;
         Move {
@@ -357,6 +390,22 @@ impl<'a> Layout<'a> {
             self.hosts[from].leaders -= 1;
         }
         self.hosts[to].leaders += 1;
+    }
+
+    fn move_replica(&mut self, group: GroupIx, from: Option<HostIx>, to: Option<HostIx>) {
+        if let Some(from) = from {
+            let (host, entry) = (&mut self.hosts[from], &mut self.groups[group]);
+            entry.replicas.retain(|replica| *replica != from);
+            host.groups.retain(|hosted| *hosted != group);
+            host.bytes -= entry.bytes as f64;
+            host.work -= entry.work;
+            host.departing += usize::from(!self.simulated);
+        }
+        if let Some(to) = to {
+            self.add_replica(group, to);
+            let host = &mut self.hosts[to];
+            host.disk_free = host.disk_free.saturating_sub(self.groups[group].bytes);
+        }
     }
 
     fn add_replica(&mut self, group: GroupIx, to: HostIx) {

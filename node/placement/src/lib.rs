@@ -4,10 +4,11 @@
 //!
 //! Each step adds the [`Observation`] to the `history`, and builds a `layout` from both. The rules then work on that
 //! layout in the order of their priority, each seeing the moves of those before it: `required` (repair, leave,
-//! survival, home), `balance`, `leaders`, `voters`.
+//! survival, home; with `chains` where nodes are full), `balance`, `leaders`, `voters`.
 
 mod action;
 mod balance;
+mod chains;
 mod checks;
 mod history;
 mod layout;
@@ -23,7 +24,7 @@ mod tests;
 mod voters;
 
 pub use action::{Action, Move, Reason, Transfer};
-pub use checks::{Refusal, check_leave, check_move, check_survive};
+pub use checks::{Refusal, check_move, check_survive};
 pub use observation::{Leader, Node, Observation, OpenJob, Report, Shard};
 pub use planner::{Plan, Planner};
 pub use settings::{Mode, Settings, Survive};

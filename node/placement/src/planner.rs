@@ -9,7 +9,7 @@ use crate::layout::{Host, Layout};
 use crate::leaders::{self, Pace};
 use crate::required::{self, LONG_CANCEL_REST, Required, SHORT_CANCEL_REST};
 use crate::status::{self, Status, named};
-use crate::{Action, Mode, Move, Observation, Reason, Transfer, voters};
+use crate::{Action, Mode, Move, Observation, Reason, Refusal, Transfer, checks, voters};
 
 /// The balancer searches for moves of replicas this often, or twice in `imbalance_seconds` if that is more often.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
@@ -72,6 +72,7 @@ impl Planner {
         self.history.observe(now, seen);
         let clock = self.history.clock;
         let mut layout = Layout::new(seen, &self.history);
+        layout.remember_risks(&mut self.history);
         let settings = seen.settings;
 
         if !seen.balance_once {
@@ -105,9 +106,9 @@ impl Planner {
             .map(Action::Cancel)
             .collect();
         let mut required = Required::default();
-        required.repair(&mut layout);
-        required.leave(&mut layout);
-        required.make_room(&mut layout);
+        required.repair_and_leave(&mut layout);
+        required.reserve(&mut layout);
+        required.grow(&mut layout);
         if settings.replicas != Mode::Off || seen.balance_once {
             required.spread(&mut layout, manner.cancel_rest);
         }
@@ -297,9 +298,8 @@ impl Planner {
         let mut required = Required::default();
         loop {
             let known = required.moves.len();
-            required.repair(&mut layout);
-            required.leave(&mut layout);
-            required.make_room(&mut layout);
+            required.repair_and_leave(&mut layout);
+            required.grow(&mut layout);
             required.spread(&mut layout, SHORT_CANCEL_REST);
             if required.moves.len() == known {
                 break;
@@ -343,6 +343,12 @@ impl Planner {
             transfers,
             paused,
         }
+    }
+
+    /// Checks that these nodes can leave, together with those that are already leaving, by simulating all their moves
+    /// and the repairs that are due. Changes nothing.
+    pub fn check_leave(&self, seen: &Observation, nodes: &BTreeSet<u32>) -> Result<(), Refusal> {
+        checks::check_leave(seen, &self.history, nodes)
     }
 
     /// Returns the figures for metrics and for the operator. Blocked shards and advised moves are those of the last

@@ -1,11 +1,12 @@
-//! The moves that do not depend on load: repair, leave, survival and home, in this order.
+//! The moves that do not depend on load: repair, leave, further replicas, survival and home, in this order.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::chains::{Link, Search};
 use crate::layout::{Group, GroupIx, HostIx, Layout};
-use crate::spread::Flaws;
+use crate::spread::{Flaws, Keep};
 use crate::{Move, Reason};
 
 /// After a cancelled job, repair and leave spare the shard for this long.
@@ -16,7 +17,8 @@ pub(crate) const LONG_CANCEL_REST: Duration = Duration::from_secs(30 * 60);
 const MAX_TARGET_SILENCE: Duration = Duration::from_secs(5 * 60);
 /// The replicas of a leaving node wait at most this long for its leaderships to move.
 const LEADERS_FIRST: Duration = Duration::from_secs(10);
-/// The search for moves for survival and home ends when this many wait for a job slot. The next step searches again.
+/// The search for chains, and that for moves for survival and home, ends when this many wait. The next step searches
+/// again.
 const MAX_WAITING: usize = 64;
 
 /// What the rules have decided.
@@ -25,9 +27,12 @@ pub(crate) struct Required {
     pub(crate) moves: Vec<Move>,
     /// The shards for which repair or leave finds no node.
     pub(crate) blocked: BTreeSet<u64>,
-    /// Their replicas that `make_room` has yet to look at.
-    unplaced: Vec<(GroupIx, Option<HostIx>, Reason)>,
+    /// The groups whose moves in a chain have not started.
+    chained: BTreeSet<GroupIx>,
 }
+
+/// A group, and the host of the replica for which no node has room; `None` if the replica is missing.
+type Unplaced = (GroupIx, Option<HostIx>);
 
 impl Group<'_> {
     pub(crate) fn was_cancelled_within(&self, time: Duration) -> bool {
@@ -77,50 +82,85 @@ impl Required {
         free
     }
 
-    fn block(&mut self, layout: &Layout, group: GroupIx, from: Option<HostIx>, reason: Reason) {
-        self.blocked.insert(layout.groups[group].id);
-        self.unplaced.push((group, from, reason));
+    /// A simulation repeats this until it adds no move, because a pass repairs one replica of a
+    /// shard, and one node's move can make room in a zone for another's.
+    pub(crate) fn repair_and_leave(&mut self, layout: &mut Layout) {
+        let unplaced = self.repair(layout);
+        // A shard that lacks a replica is in more danger than one whose replicas share a zone.
+        let others_keep = [Keep::Spread, Keep::Survival, Keep::Nothing];
+        self.make_room(layout, unplaced, Reason::Repair, Keep::Nothing, &others_keep);
+        let unplaced = self.leave(layout);
+        let others_keep = [Keep::Spread, Keep::Survival];
+        self.make_room(layout, unplaced, Reason::Leave, Keep::Survival, &others_keep);
     }
 
-    /// Moves another shard's replica off a full node, if a blocked shard can then go there. Earlier choices may have
-    /// filled the only nodes that suit this shard.
-    pub(crate) fn make_room(&mut self, layout: &mut Layout) {
-        let mut tried = vec![false; layout.hosts.len()];
-        for (group, from, reason) in std::mem::take(&mut self.unplaced) {
-            for (full, tried) in tried.iter_mut().enumerate().filter(|(_, tried)| !**tried) {
-                let (host, entry) = (&layout.hosts[full], &layout.groups[group]);
-                let suits = host.answers()
-                    && host.stays()
-                    && host.has_disk_for(entry.bytes)
-                    && !entry.replicas.contains(&full)
-                    && (reason == Reason::Repair
-                        || layout.flaws_after(group, from, Some(full)).risk() <= layout.flaws(group).risk());
-                if !suits || host.groups.len() > host.capacity {
-                    continue;
-                }
-                *tried = true;
-                if host.groups.len() < host.capacity {
-                    // An open job is making room already.
-                    break;
-                }
-                let option = host.groups.iter().find_map(|&other| {
-                    let before = layout.groups[other]
-                        .can_start_job(SHORT_CANCEL_REST)
-                        .then(|| layout.flaws(other))?;
-                    let to =
-                        layout.best_target(other, Some(full), true, |after| after.is_nowhere_worse_than(before))?;
-                    Some((other, to.host))
-                });
-                if let Some((other, to)) = option {
-                    self.start(layout, other, Some(full), Some(to), reason);
-                    break;
-                }
+    /// Leaves to the later rules only the capacity that a node would have left if all replicas that wait for repair or
+    /// leave went there. Nothing is reserved if all of them are blocked.
+    pub(crate) fn reserve(&self, layout: &mut Layout) {
+        let (mut waiting, mut can_advance) = (0, false);
+        for group in layout.groups.iter().filter(|group| group.shard.leader.is_some()) {
+            let hosts = group.replicas.iter().map(|host| &layout.hosts[*host]);
+            let count = hosts.filter(|host| host.absent || !host.stays()).count() + due_replicas(layout, group);
+            waiting += count;
+            can_advance |= count > 0 && !self.blocked.contains(&group.id);
+        }
+        if can_advance {
+            for host in &mut layout.hosts {
+                host.reserved += waiting;
             }
         }
     }
 
-    /// Replaces replicas of absent nodes, adds missing replicas and removes surplus ones.
-    pub(crate) fn repair(&mut self, layout: &mut Layout) {
+    /// Starts a chain for each replica, with the first of `others_keep` that allows one.
+    fn make_room(
+        &mut self,
+        layout: &mut Layout,
+        unplaced: Vec<Unplaced>,
+        reason: Reason,
+        keep: Keep,
+        others_keep: &[Keep],
+    ) {
+        if unplaced.is_empty() {
+            return;
+        }
+        let mut searches: Vec<Search> = others_keep.iter().map(|keep| Search::new(layout, *keep)).collect();
+        let mut waiting = 0;
+        for (group, from) in unplaced {
+            if layout.groups[group].busy || self.chained.contains(&group) {
+                continue;
+            }
+            match searches
+                .iter_mut()
+                .find_map(|search| search.find(layout, group, from, keep))
+            {
+                Some(chain) => waiting += usize::from(!self.follow(layout, &chain, reason)),
+                None => _ = self.blocked.insert(layout.groups[group].id),
+            }
+            if waiting == MAX_WAITING {
+                break;
+            }
+        }
+    }
+
+    /// Starts the moves of a chain until one has to wait, and reserves the room for that one. Returns whether all have
+    /// started, as they do in a simulation.
+    fn follow(&mut self, layout: &mut Layout, chain: &[Link], reason: Reason) -> bool {
+        for (position, &Link { group, from, to }) in chain.iter().enumerate() {
+            let is_ready = layout.simulated
+                || (layout.groups[group].can_start_job(SHORT_CANCEL_REST)
+                    && !self.chained.contains(&group)
+                    && layout.accepts(to, group));
+            if !is_ready || !self.start(layout, group, from, Some(to), reason) {
+                layout.hosts[to].reserved += 1;
+                self.chained.extend(chain[position..].iter().map(|link| link.group));
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Replaces replicas of absent nodes, adds lost replicas and removes surplus ones.
+    fn repair(&mut self, layout: &mut Layout) -> Vec<Unplaced> {
         let needs_repair = |group: &Group| {
             group.replicas.len() != group.wanted || group.replicas.iter().any(|host| layout.hosts[*host].absent)
         };
@@ -128,18 +168,12 @@ impl Required {
             .filter(|group| layout.groups[*group].can_start_job(SHORT_CANCEL_REST))
             .filter(|group| needs_repair(&layout.groups[*group]))
             .collect();
-        // The shards that are closest to losing their data get the job slots. Among the others, a shard that has begun to
-        // grow finishes first: four replicas in three regions survive less than three.
+        // The shards that are closest to losing their data get the job slots.
         groups.sort_by_cached_key(|group| {
-            let group = &layout.groups[*group];
-            let live = group
-                .replicas
-                .iter()
-                .filter(|host| layout.hosts[**host].answers())
-                .count();
-            let is_damaged = live < group.replicas.len().max(group.shard.founded_with);
-            (!is_damaged, if is_damaged { live } else { live.abs_diff(group.wanted) })
+            let replicas = layout.groups[*group].replicas.iter();
+            replicas.filter(|host| layout.hosts[**host].answers()).count()
         });
+        let mut unplaced = Vec::new();
         for group in groups {
             let entry = &layout.groups[group];
             let count = entry.replicas.len();
@@ -156,31 +190,49 @@ impl Required {
             }
             let absent = entry.replicas.iter().copied().filter(|host| layout.hosts[*host].absent);
             let from = absent.min_by_key(|host| (layout.hosts[*host].jobs_out, *host));
-            let has_lost_one = count < entry.shard.founded_with;
-            if from.is_some() || (has_lost_one && layout.repair_after().is_some_and(|wait| entry.short_for >= wait)) {
+            if from.is_some() || due_replicas(layout, entry) > 0 {
                 if !(0..layout.hosts.len()).any(|host| layout.accepts(host, group)) {
-                    self.block(layout, group, from, Reason::Repair);
+                    unplaced.push((group, from));
                 } else if layout.has_job_slots(from, None)
                     && let Some(to) = layout.best_target(group, from, true, |_| true)
                 {
                     self.start(layout, group, from, Some(to.host), Reason::Repair);
                 }
-            } else if !has_lost_one {
-                let excess = layout.flaws(group).region_excess;
-                if let Some(to) = layout.best_target(group, None, false, |flaws| flaws.region_excess <= excess) {
-                    self.start(layout, group, None, Some(to.host), Reason::Survival);
-                }
+            }
+        }
+        unplaced
+    }
+
+    /// Adds the replicas that `survive=region` demands beyond those of the founding. This follows [`Self::reserve`],
+    /// because room that it takes never becomes free again. A shard's replica on a leaving node moves first, if it can.
+    pub(crate) fn grow(&mut self, layout: &mut Layout) {
+        let may_grow = |group: &Group| {
+            let mut hosts = group.replicas.iter().map(|host| &layout.hosts[*host]);
+            (group.shard.founded_with..group.wanted).contains(&group.replicas.len())
+                && group.can_start_job(SHORT_CANCEL_REST)
+                && hosts.all(|host| !host.absent && (host.stays() || self.blocked.contains(&group.id)))
+        };
+        let mut groups: Vec<GroupIx> = (0..layout.groups.len())
+            .filter(|group| may_grow(&layout.groups[*group]))
+            .collect();
+        // A shard that has begun to grow finishes first: four replicas in three regions survive less than three.
+        groups.sort_by_key(|group| Reverse(layout.groups[*group].replicas.len()));
+        for group in groups {
+            let excess = layout.flaws(group).region_excess;
+            if let Some(to) = layout.best_target(group, None, false, |flaws| flaws.region_excess <= excess) {
+                self.start(layout, group, None, Some(to.host), Reason::Survival);
             }
         }
     }
 
     /// Moves replicas off leaving nodes, never at the cost of a shard's survival.
-    pub(crate) fn leave(&mut self, layout: &mut Layout) {
+    fn leave(&mut self, layout: &mut Layout) -> Vec<Unplaced> {
+        let mut unplaced = Vec::new();
         for from in 0..layout.hosts.len() {
             let Some(leaving_for) = layout.hosts[from].leaving else {
                 continue;
             };
-            // Once one replica waits, all later ones do: the drain then takes the course that `check_leave` simulated.
+            // Once one replica waits, all later ones do: the disks then fill in the order that `check_leave` simulated.
             let mut waits = !layout.simulated && leaving_for < LEADERS_FIRST && layout.hosts[from].leaders > 0;
             let mut groups = layout.hosts[from].groups.clone();
             groups.sort_unstable();
@@ -193,18 +245,21 @@ impl Required {
                     // `repair` removes surplus replicas, those of leaving nodes before others that answer.
                     continue;
                 }
-                let risk = layout.flaws(group).risk();
-                match layout.best_target(group, Some(from), false, |flaws| flaws.risk() <= risk) {
+                let before = layout.flaws(group);
+                match layout.best_target(group, Some(from), false, |after| {
+                    Keep::Survival.allows(entry, before, after)
+                }) {
                     Some(_) if waits => {}
                     Some(to) => waits = !self.start(layout, group, Some(from), Some(to.host), Reason::Leave),
-                    None => self.block(layout, group, Some(from), Reason::Leave),
+                    None => unplaced.push((group, Some(from))),
                 }
             }
         }
+        unplaced
     }
 
     /// Moves replicas to other zones and regions if that lowers their shard's flaws.
-    /// A shard with too few or too many replicas is left to `repair`, whose choice may save the move.
+    /// A shard with too few or too many replicas is left to `repair` and `grow`, whose choice may save the move.
     pub(crate) fn spread(&mut self, layout: &mut Layout, cancel_rest: Duration) {
         let is_settled = |host: &HostIx| {
             let host = &layout.hosts[*host];
@@ -247,6 +302,14 @@ impl Required {
             }
         }
     }
+}
+
+/// The replicas that the shard has lost, once repair no longer waits for `rotunda node add`.
+fn due_replicas(layout: &Layout, group: &Group) -> usize {
+    let is_due = layout.repair_after().is_some_and(|wait| group.short_for >= wait);
+    let lost = group.shard.founded_with.saturating_sub(group.replicas.len());
+    // A shard has no more replicas than there are nodes.
+    if is_due { lost.min(layout.hosts.len()) } else { 0 }
 }
 
 /// The replica that the shard misses least, among those without which the caught-up replicas are still a majority.

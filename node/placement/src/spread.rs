@@ -1,7 +1,7 @@
 //! Rates how a shard's replicas are spread over regions and zones, and finds the best node for a new one.
 
 use crate::Survive;
-use crate::layout::{GroupIx, HostIx, Layout};
+use crate::layout::{Group, GroupIx, HostIx, Layout};
 
 /// The distance of a shard from its ideal spread; lower is better, and earlier fields count first. Every move for
 /// survival or home lowers it and no move for balance raises it, so these moves cannot undo each other.
@@ -15,14 +15,36 @@ pub(crate) struct Flaws {
     pub(crate) away: usize,
 }
 
+/// The flaws that concern survival: `region_excess` and `zone_pairs`.
+pub(crate) type Risk = (usize, usize);
+
 impl Flaws {
-    /// The part that concerns survival.
-    pub(crate) fn risk(self) -> (usize, usize) {
+    pub(crate) fn risk(self) -> Risk {
         (self.region_excess, self.zone_pairs)
     }
 
     pub(crate) fn is_nowhere_worse_than(self, other: Self) -> bool {
         self.region_excess <= other.region_excess && self.zone_pairs <= other.zone_pairs && self.away <= other.away
+    }
+}
+
+/// What a move for repair or leave must not worsen.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Keep {
+    /// Regions, zones and home.
+    Spread,
+    /// Regions and zones, compared with now or with the beginning of the leave.
+    Survival,
+    Nothing,
+}
+
+impl Keep {
+    pub(crate) fn allows(self, group: &Group, before: Flaws, after: Flaws) -> bool {
+        match self {
+            Self::Spread => after.is_nowhere_worse_than(before),
+            Self::Survival => after.risk() <= before.risk().max(group.risk_before_leave),
+            Self::Nothing => true,
+        }
     }
 }
 
@@ -40,6 +62,17 @@ impl Layout<'_> {
 
     pub(crate) fn flaws_after(&self, group: GroupIx, from: Option<HostIx>, to: Option<HostIx>) -> Flaws {
         let group = &self.groups[group];
+        self.flaws_of(group, &group.replicas, from, to)
+    }
+
+    /// The flaws that the group would have with these replicas, without `from` and with `to`.
+    pub(crate) fn flaws_of(
+        &self,
+        group: &Group,
+        replicas: &[HostIx],
+        from: Option<HostIx>,
+        to: Option<HostIx>,
+    ) -> Flaws {
         let per_region = match self.settings.survive {
             Survive::Zone => usize::MAX,
             Survive::Region => ((group.wanted - 1) / 2).max(1),
@@ -60,13 +93,13 @@ impl Layout<'_> {
             flaws.region_excess += usize::from(in_region >= per_region);
             flaws.away = flaws.away.saturating_sub(usize::from(group.home == Some(host.region)));
         };
-        for (position, &host) in group.replicas.iter().enumerate() {
+        for (position, &host) in replicas.iter().enumerate() {
             if Some(host) != from {
-                count(host, &group.replicas[..position]);
+                count(host, &replicas[..position]);
             }
         }
         if let Some(to) = to {
-            count(to, &group.replicas);
+            count(to, replicas);
         }
         flaws
     }

@@ -1,6 +1,7 @@
 //! Stories and properties, all played on the cluster of `model`.
 
 mod balance;
+mod chains;
 mod checks;
 mod leaders;
 mod model;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use rotunda_placement::{Move, Observation, Reason, check_leave, check_move, check_survive};
+use rotunda_placement::{Move, Observation, Planner, Reason, check_move, check_survive};
 use rotunda_protocol::proto::placement::change_request::Change;
 use rotunda_protocol::proto::placement::{ChangeReply, MoveReplica};
 use rotunda_protocol::rejection::Rejection;
@@ -38,14 +38,15 @@ impl Supervisor {
         if !self.meta().confirm_current().await {
             return Err(Rejection::not_leader(None));
         }
-        let map = self.refresh(&mut term).await?;
-        let observation = View::new(&map, &term.reports, self.now_ms()).observation();
+        let term = &mut *term;
+        let map = self.refresh(term).await?;
+        let observation = View::new(&map, &term.reports, self.now_ms()).observation(&mut term.job_ages);
         // The next round begins when this request releases the term.
         self.wake.notify_one();
         let command = match change {
             Change::MoveReplica(request) => return self.move_replica(request, by, &map, &observation).await,
             Change::CancelJob(id) => cancel(&map, id),
-            Change::Leave(nodes) => leave(&observation, nodes.ids),
+            Change::Leave(nodes) => leave(&term.planner, &observation, nodes.ids),
             Change::Stay(nodes) => Ok(Some(PlacementCommand::SetLeaving {
                 nodes: nodes.ids.into_iter().collect(),
                 leaving: false,
@@ -132,12 +133,14 @@ fn cancel(map: &MetaState, id: u64) -> Result<Option<PlacementCommand>, String> 
 }
 
 /// Nodes that are no members may have left since the first request.
-fn leave(observation: &Observation, nodes: Vec<u32>) -> Result<Option<PlacementCommand>, String> {
+fn leave(planner: &Planner, observation: &Observation, nodes: Vec<u32>) -> Result<Option<PlacementCommand>, String> {
     let stays = |node: &u32| observation.nodes.get(node).is_some_and(|node| !node.leaving);
     let nodes: BTreeSet<u32> = nodes.into_iter().filter(stays).collect();
     if nodes.is_empty() {
         return Ok(None);
     }
-    check_leave(observation, &nodes).map_err(|why| why.to_string())?;
+    planner
+        .check_leave(observation, &nodes)
+        .map_err(|why| why.to_string())?;
     Ok(Some(PlacementCommand::SetLeaving { nodes, leaving: true }))
 }

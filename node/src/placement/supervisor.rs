@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use super::metrics::{self, PlacementMetrics};
 use super::poller::Poller;
 use super::report::Reporter;
-use super::view::View;
+use super::view::{JobAges, View};
 use super::wire::reason_name;
 use crate::meta::command::MetaCommand;
 use crate::meta::controller::Meta;
@@ -52,6 +52,7 @@ pub(super) struct Term {
     poller: Poller,
     pub(super) planner: Planner,
     pub(super) reports: BTreeMap<u32, NodeReport>,
+    pub(super) job_ages: JobAges,
     metrics: PlacementMetrics,
 }
 
@@ -132,6 +133,7 @@ impl Supervisor {
                     reports: poller.poll(&self.map()).await,
                     poller,
                     planner: Planner::default(),
+                    job_ages: JobAges::default(),
                     metrics: PlacementMetrics::new(),
                 }
             }
@@ -179,7 +181,7 @@ impl Supervisor {
             map = self.map();
         }
         let view = View::new(&map, &term.reports, self.now_ms());
-        let observation = view.observation();
+        let observation = view.observation(&mut term.job_ages);
         let actions = term.planner.step(term.began.elapsed(), &observation);
         let status = term.planner.status(&observation);
         term.metrics.publish(&view, &observation, &status);
@@ -283,18 +285,18 @@ impl Supervisor {
 
     /// The settings, nodes, shards and jobs.
     pub(crate) async fn describe(&self) -> Result<proto::DescribeReply, Rejection> {
-        let term = self.lead().await?;
+        let term = &mut *self.lead().await?;
         let map = self.map();
         let view = View::new(&map, &term.reports, self.now_ms());
-        let observation = view.observation();
+        let observation = view.observation(&mut term.job_ages);
         Ok(view.describe(&observation, term.planner.status(&observation)))
     }
 
     /// What the balancer would do now.
     pub(crate) async fn plan_balance(&self) -> Result<proto::PlanBalanceReply, Rejection> {
-        let mut term = self.lead().await?;
-        let map = self.refresh(&mut term).await?;
+        let term = &mut *self.lead().await?;
+        let map = self.refresh(term).await?;
         let view = View::new(&map, &term.reports, self.now_ms());
-        Ok(view.balance_plan(term.planner.plan(&view.observation())))
+        Ok(view.balance_plan(term.planner.plan(&view.observation(&mut term.job_ages))))
     }
 }

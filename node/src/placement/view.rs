@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rotunda_placement::{Leader, Node, Observation, OpenJob, Plan, Report, Shard, Status};
 use rotunda_protocol::proto::placement::{self as proto, LedShard, NodeReport, Step};
+use tokio::time::Instant;
 
 use super::wire;
 use crate::meta::jobs::{Job, JobOutcome, JobState};
@@ -13,6 +14,15 @@ use crate::meta::map::MetaState;
 
 /// The speed that estimates assume for copies without a limit, in bytes a second.
 const UNLIMITED_RATE: u64 = 100_000_000;
+
+/// The ages of the times at which the shards' last jobs ended, for the rests after them. A leader compares each time
+/// with its time of day once, and continues on the monotonic clock. So a jump of the clock does not change a rest, and a
+/// time that a wrong clock has written delays a shard by at most one rest.
+#[derive(Default)]
+pub(super) struct JobAges {
+    /// For each time in the map, its age when it was first seen, and when that was.
+    first_seen: BTreeMap<i64, (Duration, Instant)>,
+}
 
 /// See the module.
 pub(super) struct View<'a> {
@@ -64,8 +74,15 @@ impl<'a> View<'a> {
         Duration::from_millis(self.now.abs_diff(at))
     }
 
-    pub(super) fn observation(&self) -> Observation {
+    pub(super) fn observation(&self, ages: &mut JobAges) -> Observation {
         let (map, placement) = (self.map, &self.map.placement);
+        // Times that are no longer in the map are dropped with `known`.
+        let (known, now) = (std::mem::take(&mut ages.first_seen), Instant::now());
+        let mut age = |at: i64| {
+            let (age, seen_at) = known.get(&at).copied().unwrap_or((self.since(at), now));
+            ages.first_seen.insert(at, (age, seen_at));
+            age + (now - seen_at)
+        };
         let node = |id: &u32| {
             let place = placement.nodes.get(id).cloned().unwrap_or_default();
             let report = self.reports.get(id).map(|report| Report {
@@ -83,7 +100,7 @@ impl<'a> View<'a> {
             }
         };
         let homes = map.homes();
-        let shard = |id: u64| Shard {
+        let mut shard = |id: u64| Shard {
             replicas: map.established_replicas(id).map(|(_, node)| node).collect(),
             wanted: map.wanted_replicas(id),
             founded_with: placement.founded_with().unwrap_or_else(|| map.wanted_replicas(id)),
@@ -95,8 +112,8 @@ impl<'a> View<'a> {
                 reason: job.reason,
                 cancelling: job.state == JobState::Cancelling,
             }),
-            since_move: placement.jobs.history(id).done_at.map(|at| self.since(at)),
-            since_cancel: placement.jobs.history(id).cancelled_at.map(|at| self.since(at)),
+            since_move: placement.jobs.history(id).done_at.map(&mut age),
+            since_cancel: placement.jobs.history(id).cancelled_at.map(&mut age),
             leader: self.leaders.get(&id).map(|(node, led)| Leader {
                 node: *node,
                 caught_up: led.caught_up.iter().copied().collect(),
@@ -242,5 +259,83 @@ impl<'a> View<'a> {
             .iter()
             .map(|((node, _), bytes)| bytes.div_ceil(rate(*node).unwrap_or(UNLIMITED_RATE)));
         seconds.max().unwrap_or(0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! The rest after a cancelled job when clocks are wrong.
+
+    use rotunda_placement::{Move, Reason};
+
+    use super::*;
+    use crate::meta::command::MetaCommand;
+    use crate::meta::jobs::JobEnd;
+    use crate::meta::map::spread;
+    use crate::meta::placement::{NodeDescription, PlacementCommand};
+
+    const HOUR: i64 = 3_600_000;
+    const CANCELLED_AT: i64 = 100 * HOUR;
+
+    /// A map in which the job of shard 1 was cancelled at [`CANCELLED_AT`].
+    fn map() -> MetaState {
+        let nodes = (1..=4).map(|node| (node, format!("n{node}"))).collect();
+        let shards = spread(&[1, 2, 3], 1, 3);
+        let mut map = MetaState::default();
+        map.apply(1, MetaCommand::Bootstrap { nodes, shards });
+        let target = NodeDescription {
+            node: 4,
+            region: String::new(),
+            zone: String::new(),
+            capacity: 1,
+        };
+        let moves = vec![Move {
+            shard: 1,
+            from: Some(1),
+            to: Some(4),
+            reason: Reason::Repair,
+        }];
+        let ends = vec![JobEnd {
+            id: 1,
+            outcome: JobOutcome::Cancelled,
+            bytes: 0,
+        }];
+        for command in [
+            PlacementCommand::DescribeNodes(vec![target]),
+            PlacementCommand::StartJobs {
+                moves,
+                by: String::new(),
+                at: 0,
+            },
+            PlacementCommand::CancelJob(1),
+            PlacementCommand::EndJobs { ends, at: CANCELLED_AT },
+        ] {
+            map.apply(map.version + 1, MetaCommand::Placement(command));
+        }
+        map
+    }
+
+    /// The seconds since the cancel for a leader whose time of day is `offset` milliseconds after it.
+    fn since_cancel(ages: &mut JobAges, offset: i64) -> Option<u64> {
+        let observation = View::new(&map(), &BTreeMap::new(), CANCELLED_AT + offset).observation(ages);
+        observation.shards[&1].since_cancel.map(|time| time.as_secs())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clock_jump_neither_ends_nor_extends_a_rest() {
+        for jump in [HOUR, -20_000, -HOUR] {
+            let mut ages = JobAges::default();
+            assert_eq!(since_cancel(&mut ages, 1_000), Some(1));
+            tokio::time::advance(Duration::from_secs(20)).await;
+            assert_eq!(since_cancel(&mut ages, 21_000 + jump), Some(21), "{jump}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn cancel_in_the_future_of_a_new_leader_causes_no_rest_now_or_then() {
+        let mut ages = JobAges::default();
+        assert_eq!(since_cancel(&mut ages, -HOUR), Some(3_600));
+        tokio::time::advance(Duration::from_secs(3_600)).await;
+        assert_eq!(since_cancel(&mut ages, 0), Some(7_200));
     }
 }

@@ -1,7 +1,13 @@
 //! Refusals of operators' requests.
 
-use super::model::{Cluster, GB};
-use crate::{OpenJob, Reason, Refusal, Survive, check_leave, check_move, check_survive};
+use std::collections::BTreeSet;
+
+use super::model::{Cluster, GB, MINUTE};
+use crate::{Observation, OpenJob, Planner, Reason, Refusal, Survive, check_move, check_survive};
+
+fn check_leave(seen: &Observation, nodes: &BTreeSet<u32>) -> Result<(), Refusal> {
+    Planner::default().check_leave(seen, nodes)
+}
 
 #[track_caller]
 fn assert_refused(result: Result<(), Refusal>, text: &str) {
@@ -75,6 +81,23 @@ fn silent_node_can_leave_if_its_shards_have_a_majority() {
     assert_refused(
         check_leave(cluster.poll(), &[1].into()),
         "too few replicas of shard 1 answer",
+    );
+}
+
+#[test]
+fn leave_is_refused_if_a_repair_needs_the_room() {
+    let mut cluster = Cluster::at(&[""; 5]);
+    cluster.add_shard(&[3, 4, 1], None);
+    cluster.add_shard(&[3, 4, 2], None);
+    cluster.machine(2).up = false;
+    (cluster.node(1).capacity, cluster.node(5).capacity) = (1, 1);
+    cluster.loses_actions = true;
+    cluster.run(9 * MINUTE);
+    assert_eq!(cluster.planner.check_leave(&cluster.seen, &[1].into()), Ok(()));
+    cluster.run(2 * MINUTE);
+    assert_refused(
+        cluster.planner.check_leave(&cluster.seen, &[1].into()),
+        "shard 1: the suitable nodes are full",
     );
 }
 

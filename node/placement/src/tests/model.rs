@@ -378,10 +378,15 @@ impl Cluster {
         let shard = &self.seen.shards[&step.shard];
         assert!(shard.job.is_none() && shard.leader.is_some(), "{step:?}");
         let jobs = self.open_jobs();
+        let led = self.seen.shards.values().filter(|shard| shard.leader.is_some());
+        let running: Vec<OpenJob> = led.filter_map(|shard| shard.job).collect();
         let mut after = shard.replicas.clone();
         if let Some(from) = step.from {
             assert!(after.remove(&from), "{step:?}");
-            assert!(jobs.iter().filter(|job| job.from == step.from).count() < 2, "{step:?}");
+            assert!(
+                running.iter().filter(|job| job.from == step.from).count() < 2,
+                "{step:?}"
+            );
         }
         if let Some(to) = step.to {
             assert!(after.insert(to) && step.from != step.to, "{step:?}");
@@ -393,10 +398,8 @@ impl Cluster {
                 .values()
                 .filter(|shard| shard.replicas.contains(&to))
                 .count();
-            assert!(
-                incoming < 2 && hosted + incoming < node.capacity as usize && !node.leaving,
-                "{step:?}"
-            );
+            assert!(running.iter().filter(|job| job.to == step.to).count() < 2, "{step:?}");
+            assert!(hosted + incoming < node.capacity as usize && !node.leaving, "{step:?}");
             let arriving = self
                 .seen
                 .shards

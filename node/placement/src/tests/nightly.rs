@@ -35,7 +35,7 @@ fn times() {
         time("step with search", || Planner::default().step(*now, seen));
         time("status", || planner.status(seen));
         time("plan", || planner.plan(seen));
-        time("check_leave", || crate::check_leave(seen, &[1].into()));
+        time("check_leave", || planner.check_leave(seen, &[1].into()));
         seen.settings.repair_after_seconds = 1;
         cluster
             .machines
@@ -44,6 +44,19 @@ fn times() {
             .for_each(|machine| machine.up = false);
         cluster.run(4);
         time("step without a zone", || {
+            cluster.planner.step(cluster.now, &cluster.seen)
+        });
+
+        // The worst case for chains: the search visits a whole zone, and the only room is in the others.
+        let mut cluster = large(nodes);
+        let counts = cluster.counts();
+        for (node, count) in cluster.seen.nodes.values_mut().zip(counts).step_by(3) {
+            node.capacity = count as u32;
+        }
+        cluster.node(1).leaving = true;
+        cluster.tick();
+        assert!(cluster.status().blocked_shards > 0);
+        time("step with a drain of a full zone", || {
             cluster.planner.step(cluster.now, &cluster.seen)
         });
     }

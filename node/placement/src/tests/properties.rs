@@ -12,8 +12,8 @@ use proptest::test_runner::RngSeed;
 
 use super::model::{Cluster, GB, sorted};
 use crate::{
-    Leader, Mode, Node, Observation, OpenJob, Planner, Reason, Report, Settings, Shard, Survive, check_leave,
-    check_move, check_survive,
+    Leader, Mode, Node, Observation, OpenJob, Planner, Reason, Report, Settings, Shard, Survive, check_move,
+    check_survive,
 };
 
 const PLACES: [&str; 9] = ["", "eu", "eu/a", "eu/b", "eu/c", "us/a", "us/b", "us/c", "asia/a"];
@@ -244,7 +244,7 @@ proptest! {
     fn accepted_leave_completes(start in start(), nodes in btree_set(1..=4_u32, 1..=2)) {
         let mut cluster = start.cluster();
         settle(&mut cluster);
-        if check_leave(cluster.poll(), &nodes).is_ok() {
+        if cluster.planner.check_leave(&cluster.seen, &nodes).is_ok() {
             nodes.iter().for_each(|node| cluster.node(*node).leaving = true);
             settle(&mut cluster);
             prop_assert!(nodes.iter().all(|node| cluster.counts()[*node as usize - 1] == 0), "{:?}", cluster.status().warnings);
@@ -261,7 +261,7 @@ proptest! {
                 prop_assert!((0.0..=1.0).contains(&planner.plan(seen).busiest_after));
                 prop_assert_eq!(planner.step(now, seen), twin.step(now, seen));
             }
-            _ = (check_move(seen, 1, 1, 2, false), check_leave(seen, &[1].into()), check_survive(seen, Survive::Region));
+            _ = (check_move(seen, 1, 1, 2, false), planner.check_leave(seen, &[1].into()), check_survive(seen, Survive::Region));
         }
     }
 }

@@ -113,19 +113,20 @@ fn repair_respects_capacity_and_disk_and_says_so() {
 }
 
 #[test]
-fn full_node_makes_room_for_a_shard_that_can_go_nowhere_else() {
+fn jobs_of_shards_without_a_majority_do_not_stop_other_repairs() {
     let mut cluster = Cluster::at(&[""; 5]);
-    cluster.add_shard(&[2, 1, 3], None);
-    cluster.add_shard(&[3, 4, 5], None);
-    cluster.node(4).capacity = 1;
-    cluster.node(5).capacity = 1;
-    cluster.node(1).leaving = true;
-    cluster.run(MINUTE);
-    assert_eq!(
-        (cluster.replicas(1), cluster.replicas(2)),
-        (vec![2, 3, 4], vec![2, 3, 5])
-    );
-    assert_eq!(cluster.reasons(), [Reason::Leave; 2]);
+    for replicas in [[3, 2, 1], [3, 2, 1], [3, 4, 1]] {
+        cluster.add_shard(&replicas, None);
+    }
+    cluster.machine(1).up = false;
+    cluster.job_polls = 100;
+    cluster.run(11 * MINUTE);
+    assert_eq!(cluster.open_jobs().len(), 2);
+    cluster.machine(2).up = false;
+    cluster.run(20);
+    assert_eq!(cluster.open_jobs().len(), 2);
+    cluster.run(5 * MINUTE);
+    assert!(!cluster.replicas(3).contains(&1));
 }
 
 #[test]
