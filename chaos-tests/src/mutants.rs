@@ -125,7 +125,7 @@ pub const SEEDED: &[Seeded] = &[
         mutant: Mutant::AppliedIdWrittenSeparately,
         breaks: "the applied id is written separately from its rows",
         source: "etcd 3.5.0 to 3.5.2: the consistent index ran ahead of the data (2022)",
-        place: "raft-storage/src/state.rs",
+        place: "raft-storage/src/state/txn.rs",
         faults: CRASHES,
         minutes: 2,
     },
