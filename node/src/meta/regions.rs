@@ -113,14 +113,7 @@ impl<'a> Tally<'a> {
 }
 
 impl MetaState {
-    /// The home region of a shard; `None` if none of its venues has a region. Reads all venues: for several shards, use
-    /// [`MetaState::homes`].
-    #[must_use]
-    pub fn home_of(&self, shard: u64) -> Option<&str> {
-        self.tallies().get(&shard)?.home()
-    }
-
-    /// The home regions of all shards that have one.
+    /// The home regions of all shards that have a venue with a region. Reads all venues.
     #[must_use]
     pub fn homes(&self) -> BTreeMap<u64, String> {
         if self.regions.is_initial() {

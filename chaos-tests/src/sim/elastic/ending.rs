@@ -103,10 +103,11 @@ impl Director {
             meta_voter: meta_voters.contains(node),
         };
         let survive_region = map.placement.settings.survive == Survive::Region;
+        let homes = map.homes();
         let shard = |shard: &u64| FinalShard {
             shard: *shard,
             wanted: topology.replication.max(if survive_region { 5 } else { 0 }),
-            home: map.home_of(*shard).unwrap_or_default().to_owned(),
+            home: homes.get(shard).cloned().unwrap_or_default(),
         };
         let mut stored = Vec::new();
         for node in cluster.nodes().into_iter().filter(|node| !cluster.is_lost(*node)) {

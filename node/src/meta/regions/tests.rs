@@ -44,7 +44,9 @@ fn shards_of(state: &MetaState, region: &str) -> usize {
 }
 
 fn is_every_venue_at_home(state: &MetaState) -> bool {
-    (state.venues.iter()).all(|(slug, venue)| state.regions.of_venue(slug) == state.home_of(venue.shard))
+    let homes = state.homes();
+    (state.venues.iter())
+        .all(|(slug, venue)| state.regions.of_venue(slug) == homes.get(&venue.shard).map(String::as_str))
 }
 
 #[test]
@@ -117,7 +119,7 @@ fn another_import_changes_or_removes_a_region_but_not_the_shard() {
     let venue = state.venues["lisbon"].clone();
     assert!(!import(&mut state, &[("lisbon", "eu")]), "a retry");
     assert!(import(&mut state, &[("lisbon", "us")]));
-    assert_eq!(state.home_of(venue.shard), Some("us"));
+    assert_eq!(state.homes()[&venue.shard], "us");
     assert_eq!(state.to_proto("c").venues[0].region, "us");
 
     // An older router knows no regions, and must not remove them.
@@ -130,7 +132,10 @@ fn another_import_changes_or_removes_a_region_but_not_the_shard() {
     stored.extend(rows_of(&state).unwrap());
     let loaded = state_of(|key| Ok(stored.get(key).cloned().map(Bytes::from)));
     assert_eq!(loaded.unwrap().unwrap(), state);
-    assert_eq!((state.home_of(venue.shard), &state.venues["lisbon"]), (None, &venue));
+    assert_eq!(
+        (state.homes().get(&venue.shard), &state.venues["lisbon"]),
+        (None, &venue)
+    );
 }
 
 #[test]
