@@ -1,5 +1,5 @@
-//! Tests the deletion of a replica: what is left of it, its handles afterwards, its successor, and a power loss at each
-//! access to the disk. [`super::crash`] kills a process at each step.
+//! Tests the deletion of a replica: what is left of it, its handles afterwards, its successor, and a failure or a full
+//! disk at each access to the disk. [`super::crash`] kills a process at each step.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -13,6 +13,7 @@ use openraft::type_config::TypeConfigExt as _;
 use parking_lot::Mutex;
 use xxhash_rust::xxh3::xxh3_128;
 
+use super::faults::config_with_hook;
 use super::{
     GROUP, REPLICA, Registers, TestStorage, append, apply, entry, entry_with, expected_rows, id, on_every_engine,
     peer_snapshot, rows,
@@ -330,4 +331,57 @@ async fn power_loss_leaves_the_whole_replica_or_nothing() {
         }
     }
     assert!(whole > 0 && finished_at_start > 0, "{whole}, {finished_at_start}");
+}
+
+/// The disk becomes full at each byte of a deletion in turn, and the node stops. It is started once while the disk is
+/// still full, and once with space.
+#[tokio::test(start_paused = true)]
+async fn deletion_on_a_full_disk_finishes_after_a_restart() {
+    let (mut whole, mut with_rows_left) = (0, 0);
+    for bytes in 0.. {
+        let disk = SimDisk::new();
+        let storage = TestStorage::Disk(disk.clone());
+        let (config, reported) = config_with_hook(&disk);
+        let store = storage.try_store(config).await.unwrap();
+        for group in [GROUP, NEIGHBOURS[1]] {
+            filled(&store, group, REPLICA).await;
+        }
+        disk.set_bytes_left(Some(bytes));
+        if store.delete_group(GROUP, REPLICA).await.is_ok() {
+            break;
+        }
+        let reported = reported.lock().clone();
+        assert!(
+            matches!(&reported[..], [what] if what.contains("No space left")),
+            "{bytes}: {reported:?}"
+        );
+        assert!(
+            store.delete_group(GROUP, REPLICA).await.is_err(),
+            "{bytes}: a retry must not report success"
+        );
+        // The process aborts, so the operating system keeps what it has written to the log.
+        disk.kill(bytes);
+        let left = disk.groups().get(&GROUP).copied();
+        with_rows_left += u32::from(left.is_some_and(|left| left.replica.is_none() && left.rows));
+
+        // A full disk is no damage: the operator must not be told to replace the node.
+        if let Err(error) = storage.try_store(storage.config()).await {
+            assert!(matches!(error, OpenError::Io { .. }), "{bytes}: {error}");
+            assert!(error.to_string().contains("No space left"), "{bytes}: {error}");
+        }
+        disk.kill(bytes);
+        disk.heal();
+
+        let store = storage.store().await;
+        // The controller repeats the deletion only if the store still lists the replica.
+        if store.descriptors().contains_key(&GROUP) {
+            assert_whole(&store, GROUP, REPLICA).await;
+            store.delete_group(GROUP, REPLICA).await.unwrap();
+            whole += 1;
+        }
+        disk.lose_power(bytes);
+        assert_only_tombstone(&storage, GROUP).await;
+        assert_whole(&storage.store().await, NEIGHBOURS[1], REPLICA).await;
+    }
+    assert!(whole > 0 && with_rows_left > 0, "{whole}, {with_rows_left}");
 }

@@ -22,7 +22,7 @@ use crate::store::{Group, Store, StoreConfig};
 use crate::types::{TypeConfig, Vote};
 
 /// A configuration for this disk, and the errors that its fatal hook has received.
-fn config_with_hook(disk: &SimDisk) -> (StoreConfig, Arc<Mutex<Vec<String>>>) {
+pub(super) fn config_with_hook(disk: &SimDisk) -> (StoreConfig, Arc<Mutex<Vec<String>>>) {
     let reported = Arc::new(Mutex::new(Vec::new()));
     let reports = Arc::clone(&reported);
     let config = StoreConfig {
