@@ -4,8 +4,12 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+#[path = "simulation/meta_voters.rs"]
+mod meta_voters;
 #[path = "simulation/moves.rs"]
 mod moves;
+#[path = "simulation/nodes.rs"]
+mod nodes;
 #[path = "simulation/relays.rs"]
 mod relays;
 #[path = "simulation/scale.rs"]

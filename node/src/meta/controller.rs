@@ -30,6 +30,9 @@ const REGISTER_WINDOW_BYTES: u32 = 65_535;
 /// How long one attempt to register may take.
 const REGISTER_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Interval at which a node without a meta leader reads the addresses in its log again.
+const LEADERLESS_INTERVAL: Duration = Duration::from_secs(1);
+
 /// Bytes of the meta group's log that are read at a time.
 const LOG_BYTES_AT_A_TIME: usize = 1 << 20;
 
@@ -59,10 +62,13 @@ impl Controller {
     pub async fn run(self) -> anyhow::Result<()> {
         let mut removed = pin!(self.until_removed());
         let mut map = self.meta.watch();
-        let logged = self.logged_addresses().await?;
+        let mut logged = LoggedAddresses::new();
         self.bootstrap_meta_group().await?;
         let started = Instant::now();
         loop {
+            if !self.meta.group.has_leader() {
+                logged = self.logged_addresses().await?;
+            }
             let current = map.borrow_and_update().clone();
             self.update_from_map(&current, &logged);
             let is_complete = self.follow(&current, started).await?;
@@ -77,6 +83,17 @@ impl Controller {
                 () = &mut removed => return self.end_as_removed().await,
                 () = changed => {}
                 () = tokio::time::sleep(RETRY), if !is_complete => {}
+                () = self.until_leaderless() => {}
+            }
+        }
+    }
+
+    /// Returns when the meta group has no leader, but not before [`LEADERLESS_INTERVAL`] has passed.
+    async fn until_leaderless(&self) {
+        loop {
+            tokio::time::sleep(LEADERLESS_INTERVAL).await;
+            if !self.meta.group.has_leader() {
+                return;
             }
         }
     }
@@ -142,9 +159,9 @@ impl Controller {
         self.meta.set_venue_shards(map);
     }
 
-    /// Reads the addresses from the entries that are in the log but not applied. After a power failure of all nodes, the
-    /// applied map may lack the nodes that vote by now. Without their addresses no leader could be elected, and without a
-    /// leader nothing more is applied.
+    /// Reads the addresses from the entries that are in the log but not applied. The applied map may lack the
+    /// nodes that vote by now: after a power loss, or if the last leader sent entries without a commit index. Without
+    /// their addresses this node could not be elected, and it may be the only one whose log is long enough.
     async fn logged_addresses(&self) -> anyhow::Result<LoggedAddresses> {
         let mut addresses = LoggedAddresses::new();
         let mut next = self.meta.group.reader.applied_index().map_or(0, |applied| applied + 1);
