@@ -4,6 +4,8 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+#[path = "simulation/backup.rs"]
+mod backup;
 #[path = "simulation/meta_voters.rs"]
 mod meta_voters;
 #[path = "simulation/moves.rs"]

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures::stream;
 use object_store::memory::InMemory;
 use object_store::path::Path;
 use rotunda_node::meta::command::MetaCommand;
@@ -20,7 +21,9 @@ use crate::chunk::{ObjectBuilder, digest, hex};
 use crate::error::BackupError;
 use crate::location::Location;
 use crate::manifest::{ChunkRecord, FORMAT, GroupRecord, MANIFEST, Manifest};
+use crate::read::StateHasher;
 use crate::restore::{NewCluster, restore};
+use crate::write::Source;
 use crate::{list, newest, verify};
 
 const ID: &str = "old-20261128T010000000Z";
@@ -181,6 +184,43 @@ async fn rows_with_another_state_hash_are_found_despite_valid_checksums() {
     write(&location, manifest).await;
     let damage = verify(&location, ID, &silent).await.unwrap().damage;
     assert!(damage[0].to_string().contains("state hash"), "{damage:?}");
+}
+
+/// A stream that breaks off may end with an error or without one.
+#[tokio::test]
+async fn rows_that_break_off_are_refused_and_the_next_copy_replaces_them() {
+    let (location, rows) = (location(), some_rows());
+    let mut hash = StateHasher::of(1);
+    rows.iter().for_each(|(key, value)| hash.add(key, value));
+    let source = Source {
+        group: 1,
+        node: 2,
+        index: 41,
+        term: 7,
+        leader_replica: 2,
+        state_hash: hash.finish(),
+    };
+    let chunks = chunks_of_rows(
+        rows.iter().map(|(key, value)| (&key[..], &value[..])),
+        source.state_hash,
+    );
+    let copy = async |count: usize, end: Option<Result<Bytes, String>>| {
+        let sent: Vec<_> = chunks[..count].iter().cloned().map(Ok).chain(end).collect();
+        crate::write::group(&location, ID, &source, stream::iter(sent), &|_| {}).await
+    };
+    for count in 0..chunks.len() {
+        for end in [None, Some(Err("this replica was removed".to_owned()))] {
+            let copied = copy(count, end).await;
+            assert!(
+                matches!(copied, Err(BackupError::Group { group: 1, node: 2, .. })),
+                "{count}: {copied:?}"
+            );
+        }
+    }
+    let record = copy(chunks.len(), None).await.unwrap();
+    assert_eq!(record.rows, rows.len() as u64);
+    let read = crate::read::group(&location, ID, &record, &mut |_, _| {}, &|_| {}).await;
+    assert!(read.is_ok(), "{read:?}");
 }
 
 #[tokio::test]
