@@ -13,27 +13,25 @@ pub(super) const REASONS: [Reason; 6] = [
     Reason::Balance,
 ];
 
-/// A reason in logs and labels.
-pub(super) const fn reason_name(reason: Reason) -> &'static str {
-    match reason {
-        Reason::Operator => "operator",
-        Reason::Leave => "leave",
-        Reason::Repair => "repair",
-        Reason::Survival => "survival",
-        Reason::Home => "home",
-        Reason::Balance => "balance",
-    }
+/// A reason in logs and labels. The name comes from `placement.proto`, like the one that `rotunda jobs` prints.
+pub(super) fn reason_name(reason: Reason) -> String {
+    let name = proto_reason(reason).as_str_name();
+    name.trim_start_matches("REASON_").to_ascii_lowercase()
 }
 
 pub(super) fn reason(reason: Reason) -> i32 {
-    i32::from(match reason {
+    proto_reason(reason).into()
+}
+
+const fn proto_reason(reason: Reason) -> proto::Reason {
+    match reason {
         Reason::Operator => proto::Reason::Operator,
         Reason::Leave => proto::Reason::Leave,
         Reason::Repair => proto::Reason::Repair,
         Reason::Survival => proto::Reason::Survival,
         Reason::Home => proto::Reason::Home,
         Reason::Balance => proto::Reason::Balance,
-    })
+    }
 }
 
 pub(super) fn settings(settings: Settings) -> proto::Settings {
@@ -79,4 +77,17 @@ pub(super) fn changed_settings(old: Settings, change: proto::Settings) -> Option
         imbalance_seconds: change.imbalance_seconds.unwrap_or(old.imbalance_seconds),
         on_sale_rate: change.on_sale_rate.unwrap_or(old.on_sale_rate),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Alerts and dashboards select by these labels, so renaming a reason in `placement.proto` must not go unnoticed.
+    #[test]
+    fn the_reasons_have_the_names_that_the_metrics_declare() {
+        let [names @ .., last] = REASONS.map(reason_name);
+        let list = format!("by reason: {} or {last}.", names.join(", "));
+        assert!(rotunda_metrics::placement::JOBS_OPEN.help.ends_with(&list), "{list}");
+    }
 }

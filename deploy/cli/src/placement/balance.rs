@@ -55,14 +55,14 @@ fn plan_text(plan: &PlanBalanceReply, apply: &str) -> String {
     }
     let row = |kind: &str, planned: &PlannedMove, size: String| {
         let why = match planned.reason() {
-            Reason::Balance => "",
+            Reason::Balance => String::new(),
             other => text::reason(other),
         };
         let (shard, route) = (
             format!("shard {}", planned.shard),
             text::route(planned.from, planned.to),
         );
-        [kind.to_owned(), shard, route, size, why.to_owned()]
+        [kind.to_owned(), shard, route, size, why]
     };
     let replicas = (plan.replicas.iter()).map(|planned| row("replica", planned, text::size(planned.bytes)));
     let leaders = plan.leaders.iter().map(|planned| row("leader", planned, String::new()));
@@ -76,7 +76,7 @@ fn plan_text(plan: &PlanBalanceReply, apply: &str) -> String {
 }
 
 /// Whether the balancer started the job, as opposed to an operator, a repair or a leave.
-fn is_balancers(job: &Job) -> bool {
+pub(super) fn is_balancers(job: &Job) -> bool {
     matches!(job.reason(), Reason::Balance | Reason::Survival | Reason::Home)
 }
 

@@ -4,15 +4,9 @@ use rotunda_protocol::proto::placement::{Job, Mode, Reason, Step, Survive};
 
 use super::is_open;
 
-pub(super) fn reason(reason: Reason) -> &'static str {
-    match reason {
-        Reason::Operator => "operator",
-        Reason::Leave => "leave",
-        Reason::Repair => "repair",
-        Reason::Survival => "survival",
-        Reason::Home => "home",
-        Reason::Balance => "balance",
-    }
+/// The name comes from `placement.proto`, like the one in the nodes' logs and metrics.
+pub(super) fn reason(reason: Reason) -> String {
+    reason.as_str_name().trim_start_matches("REASON_").to_ascii_lowercase()
 }
 
 pub(super) fn step(step: Step) -> &'static str {
@@ -130,7 +124,7 @@ fn job_row(job: &Job, now: i64) -> [String; 8] {
         (_, copied) => size(copied),
     };
     let why = match (job.reason(), job.by.as_str()) {
-        (why, "") => reason(why).to_owned(),
+        (why, "") => reason(why),
         (Reason::Operator, by) => format!("by {by}"),
         (why, by) => format!("{}, by {by}", reason(why)),
     };
