@@ -4,9 +4,10 @@ use std::io::{IsTerminal as _, Write as _};
 use std::time::Duration;
 
 use rotunda_protocol::client::ClientError;
-use rotunda_protocol::proto::placement::{DescribeReply, Job, Reason};
+use rotunda_protocol::proto::placement::{DescribeReply, Job, Mode, Reason};
 use serde_json::json;
 
+use super::balance::is_balancers;
 use super::progress::ChangeFilter;
 use super::{Cluster, deadline, is_done, is_open, job, json, operator, text};
 use crate::args::Output;
@@ -90,7 +91,8 @@ async fn cancel(arguments: JobsCancelArguments) -> Result<(), Failure> {
     let cluster = Cluster::connect(&access.nodes, access.output).await?;
     let unknown =
         || Failure::failed(format!("there is no job {id}, or it ended long ago")).next(cluster.command("jobs --all"));
-    let mut found = job(&cluster.describe().await?, id).cloned().ok_or_else(unknown)?;
+    let before = cluster.describe().await?;
+    let mut found = job(&before, id).cloned().ok_or_else(unknown)?;
     if is_open(&found) {
         let requested = cluster.client.cancel_job(id, &operator(), deadline()).await;
         requested.map_err(|error| cluster.change_failure("cancelling the job", &error, "jobs --all"))?;
@@ -124,10 +126,12 @@ async fn cancel(arguments: JobsCancelArguments) -> Result<(), Failure> {
                     found.shard
                 ),
             }
-            if let Some(command) = against_repetition(&found) {
+            let commands = against_repetition(&found, &before);
+            let commands: Vec<String> = commands.iter().map(|words| cluster.command(words)).collect();
+            if !commands.is_empty() {
                 say!(
                     "The cluster may start such a job again. To prevent that: {}",
-                    cluster.command(&command)
+                    commands.join(" && ")
                 );
             }
         }
@@ -135,12 +139,56 @@ async fn cancel(arguments: JobsCancelArguments) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The command that removes the cause of a job which the cluster started.
-fn against_repetition(job: &Job) -> Option<String> {
-    match job.reason() {
+/// The commands that remove the causes of a job which the cluster started.
+fn against_repetition(job: &Job, state: &DescribeReply) -> Vec<String> {
+    let mode = state.settings.unwrap_or_default().replicas();
+    // `balance --once` moves replicas in every mode.
+    let round = (state.balancing_once && is_balancers(job)).then(|| "balance --stop".to_owned());
+    let setting = match job.reason() {
         Reason::Operator => None,
         Reason::Leave => (job.from != 0).then(|| format!("node leave {} --cancel", job.from)),
         Reason::Repair => (job.from != 0).then(|| "placement set --repair-after off".to_owned()),
-        Reason::Survival | Reason::Home | Reason::Balance => Some("placement set --replicas off".to_owned()),
+        Reason::Survival | Reason::Home => (mode != Mode::Off).then(|| "placement set --replicas off".to_owned()),
+        // `off` would also stop the moves that separate replicas in one zone.
+        Reason::Balance => (mode == Mode::On).then(|| "placement set --replicas advise".to_owned()),
+    };
+    round.into_iter().chain(setting).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use rotunda_protocol::proto::placement::Settings;
+
+    use super::*;
+
+    #[test]
+    fn the_advice_after_a_cancel_stops_whatever_started_the_job() {
+        let advice = |reason: Reason, mode: Mode, balancing_once| {
+            let job = Job {
+                from: 1,
+                reason: reason.into(),
+                ..Job::default()
+            };
+            let state = DescribeReply {
+                settings: Some(Settings {
+                    replicas: Some(mode.into()),
+                    ..Settings::default()
+                }),
+                balancing_once,
+                ..DescribeReply::default()
+            };
+            against_repetition(&job, &state)
+        };
+        assert_eq!(advice(Reason::Balance, Mode::Advise, true), ["balance --stop"]);
+        assert_eq!(
+            advice(Reason::Balance, Mode::On, false),
+            ["placement set --replicas advise"]
+        );
+        assert!(advice(Reason::Balance, Mode::Advise, false).is_empty());
+        assert_eq!(
+            advice(Reason::Home, Mode::Advise, true),
+            ["balance --stop", "placement set --replicas off"]
+        );
+        assert_eq!(advice(Reason::Leave, Mode::On, true), ["node leave 1 --cancel"]);
     }
 }

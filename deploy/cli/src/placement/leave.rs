@@ -102,10 +102,11 @@ async fn cancel(cluster: &Cluster, members: &[u32], strangers: &[u32]) -> Result
         let kept = cluster.client.stay(members, &operator(), deadline()).await;
         kept.map_err(|error| cluster.change_failure("cancelling the leave", &error, "placement"))?;
     }
-    // The cluster may have removed a node since the first look.
-    let map = cluster.client.map();
+    // The cluster may have removed a node since the first look. The client's map cannot tell: it may come from that
+    // node, which does not see its own removal.
+    let nodes = cluster.describe().await?.nodes;
     let (staying, gone): (Vec<u32>, Vec<u32>) =
-        (members.iter().chain(strangers)).partition(|id| map.node(**id).is_some());
+        (members.iter().chain(strangers)).partition(|id| nodes.iter().any(|node| node.id == **id));
     match cluster.output {
         Output::Json => say!("{:#}", json!({ "staying": staying, "not_members": gone })),
         Output::Table if staying.is_empty() => {}
