@@ -1,14 +1,18 @@
 # Three nodes, two routers, a relay and Prometheus, all on one machine. Build the image first, and choose an admin token:
 #
 #   deploy/docker/build target/debug
-#   ROTUNDA_ADMIN_TOKEN=$(openssl rand -hex 24) docker compose --file deploy/compose/compose.yaml up --detach
+#   cd deploy/compose && (umask 077 && echo "ROTUNDA_ADMIN_TOKEN=$(openssl rand -hex 24)" >>.env)
+#   docker compose up --detach
+#
+# Keep all variables in that file: every compose command needs the token, and `up` replaces a container whose variables
+# have changed.
 #
 # The routers are on ports 8080 and 8081 and Prometheus is on 9090, reachable only from this machine. A cluster that
 # must survive the loss of a machine needs a machine for each node.
 #
 # To grow to five nodes, and to shrink to three again:
 #
-#   docker compose --profile five up --detach
+#   docker compose --profile five up --detach --no-recreate
 #   docker compose run --rm shrink && docker compose --profile five rm --stop --force node-4 node-5 grow
 #
 # All servers use TLS. The service `certs` creates their certificates at the first start. Each process can only
