@@ -160,7 +160,20 @@ def main(host):
     host.book(host.servers["router"])
     host.say("grew again with the same volumes")
 
-    for number in (1, 2, 3, 4):
+    host.rotunda("certs", "init", host.folder / "other", "--cluster=meridian", "--clients=1")
+    (release.secrets / "stranger").symlink_to("../other/client-1")
+    assert "certificate" in release.hook("nodes.count=5,tls.clientSecret=stranger")
+    host.say("the hook says so if nodes refuse its certificate")
+
+    # The balancer's round waits for a silent node.
+    host.stop(pod_name(4))
+    host.rotunda("balance", "--once", "--wait=0", env=release.client.env)
+    resize, _ = release.job(release.resources, is_hook=False)
+    resize.command = [re.sub("--wait=.*", "--wait=1", word) for word in resize.command]
+    assert "waiting for the balancer" in host.run(resize, code=1)
+    host.say("a repeated Job waits for the balancing that has begun")
+
+    for number in (1, 2, 3):
         host.stop(pod_name(number))
     assert "node 5 may be running" in release.hook("nodes.count=3", code=3)
     release.hook("nodes.count=5")

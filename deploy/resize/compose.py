@@ -1,5 +1,6 @@
 """Starts the services of compose.yaml with the profile `five`, shrinks the cluster, and grows it again. `check` runs it."""
 
+import json
 import re
 
 import yaml
@@ -46,7 +47,9 @@ def main(host):
     host.book(router)
     host.say("grew to five nodes right after the founding")
 
-    host.run(service(host, "shrink"))
+    shrink = service(host, "shrink")
+    shrink.command.append("--output=json")
+    assert json.loads(host.run(shrink))["removed"] == [4, 5]
     for name in added:
         host.stop(name)
     host.assert_shared(service(host, "shrink"), 3)

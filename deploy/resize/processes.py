@@ -20,9 +20,10 @@ PATIENCE = 600
 
 
 class Container:
-    """A command with its variables. `mounts` maps paths in the container to folders."""
+    """A command with its variables. `mounts` maps paths in the container to folders. `program` is for a tool of this machine."""
 
-    def __init__(self, host, name, command, env, mounts):
+    def __init__(self, host, name, command, env, mounts, program=None):
+        self.program = program
         self.host, self.name, self.process, self.exits = host, name, None, []
         self.address = host.address_of(name)
         paths = re.compile("|".join(map(re.escape, ["/usr/bin", *sorted(mounts, key=len, reverse=True)])))
@@ -37,7 +38,7 @@ class Container:
 
     def start(self):
         with self.log.open("a") as log:
-            self.process = subprocess.Popen(self.command, env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command, executable=self.program, env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def is_ready(self):
         try:

@@ -49,6 +49,11 @@ impl Failure {
         &self.message
     }
 
+    /// The message and its details in one line, for a command that continues.
+    pub(crate) fn summary(&self) -> String {
+        [std::slice::from_ref(&self.message), &self.details].concat().join("; ")
+    }
+
     /// Adds what the operator should run or change next.
     pub(crate) fn next(mut self, next: impl Into<String>) -> Self {
         self.next = Some(next.into());

@@ -19,10 +19,11 @@ use rotunda_protocol::proto::placement::{DescribeReply, Job, Node, Reason};
 use rotunda_protocol::version::{INITIAL_VERSION, PLACEMENT};
 use rotunda_tls::identity::Role;
 use rotunda_tls::mutual::Trust;
+use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::args::{NodesArguments, duration};
+use crate::args::{NodesArguments, Output, duration};
 use crate::failure::Failure;
 use crate::say;
 
@@ -63,8 +64,9 @@ pub(crate) struct ResizeArguments {
     /// gRPC address of the nodes, with {id} in place of a node's id.
     #[arg(long, value_name = "URL", value_parser = AddressPattern::parse)]
     addr: AddressPattern,
-    /// Do only what must happen before processes are started or stopped: let nodes leave, and check that missing ones
-    /// can be added. Also succeeds if the cluster does not answer and no node above COUNT runs.
+    /// Do only what must happen before processes are started or stopped: let nodes leave, add the missing ones that
+    /// run already, and check that the others can be added. Also succeeds if the cluster does not answer and no node
+    /// above COUNT runs.
     #[arg(long)]
     prepare: bool,
     #[command(flatten)]
@@ -72,6 +74,48 @@ pub(crate) struct ResizeArguments {
     /// How long to wait for the cluster, the new nodes and all moves together, such as 600 (seconds) or 10m.
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = duration::wait)]
     wait: u64,
+    /// Output format.
+    #[arg(long, value_enum, default_value_t = Output::Table)]
+    output: Output,
+}
+
+impl ResizeArguments {
+    /// Prints a line of progress, unless a script reads the output.
+    fn note(&self, line: &str) {
+        if self.output == Output::Table {
+            say!("{line}");
+        }
+    }
+
+    /// Prints the result.
+    fn report(&self, changes: &Changes, sentence: &str) {
+        let Changes {
+            added,
+            kept,
+            removed,
+            warnings,
+        } = changes;
+        match self.output {
+            Output::Json => say!(
+                "{:#}",
+                json!({ "added": added, "kept": kept, "removed": removed, "warnings": warnings })
+            ),
+            Output::Table => {
+                warnings.iter().for_each(|warning| say!("warning: {warning}"));
+                say!("{sentence}");
+            }
+        }
+    }
+}
+
+/// What one run has done.
+#[derive(Default)]
+struct Changes {
+    added: Vec<u32>,
+    /// Nodes whose leave was cancelled.
+    kept: Vec<u32>,
+    removed: Vec<u32>,
+    warnings: Vec<String>,
 }
 
 /// The address of all nodes, with `{id}`.
@@ -139,13 +183,18 @@ enum Process {
 /// Runs the command.
 pub(crate) async fn run(arguments: ResizeArguments) -> Result<(), Failure> {
     let deadline = Instant::now() + Duration::from_secs(arguments.wait);
+    let mut printed = String::new();
     let client = loop {
         match super::connect(&arguments.nodes).await {
             Ok(client) => break client,
             Err(failure) if !failure.is_unreachable() => return Err(failure),
             Err(failure) if arguments.prepare => return prepare_without_cluster(&arguments, failure).await,
             Err(failure) if Instant::now() >= deadline => return Err(failure),
-            Err(failure) => say!("waiting for the cluster: {}", failure.message()),
+            Err(failure) if failure.summary() == printed => {}
+            Err(failure) => {
+                printed = failure.summary();
+                arguments.note(&format!("waiting for the cluster: {printed}"));
+            }
         }
         sleep(POLL_INTERVAL).await;
     };
@@ -177,7 +226,12 @@ async fn prepare_without_cluster(arguments: &ResizeArguments, unreachable: Failu
             )));
         }
     }
-    say!("The cluster does not answer, and no node above {count} runs: there is nothing to prepare.");
+    let changes = Changes {
+        warnings: vec![unreachable.summary()],
+        ..Changes::default()
+    };
+    let sentence = format!("The cluster does not answer, and no node above {count} runs: there is nothing to prepare.");
+    arguments.report(&changes, &sentence);
     Ok(())
 }
 
@@ -222,29 +276,48 @@ impl Resize {
         if difference != Difference::default() {
             self.check_permitted(described.is_some())?;
         }
-        let nodes = described.map(|described| described.nodes).unwrap_or_default();
+        let before = described.unwrap_or_default();
         // An earlier run with a lower count may have been abandoned.
-        let staying = nodes.iter().filter(|node| node.leaving && node.id <= count);
-        let staying: Vec<u32> = staying.map(|node| node.id).collect();
-        if !staying.is_empty() {
-            self.call(|deadline| self.client.stay(&staying, BY, deadline)).await?;
-            say!("No longer leaving: {}.", list(&staying));
+        let kept = before.nodes.iter().filter(|node| node.leaving && node.id <= count);
+        let mut changes = Changes {
+            kept: kept.map(|node| node.id).collect(),
+            removed: difference.surplus,
+            ..Changes::default()
+        };
+        if !changes.kept.is_empty() {
+            self.call(|deadline| self.client.stay(&changes.kept, BY, deadline))
+                .await?;
+            self.arguments
+                .note(&format!("No longer leaving: {}.", list(&changes.kept)));
         }
-        if !prepare {
-            self.add(&difference.missing).await?;
+        for id in difference.missing {
+            // Nodes that left in that run are still running. Helm's rollback of it runs only `--prepare`.
+            if !prepare || self.probe(id).await == Process::Empty {
+                changes.added.push(id);
+            }
         }
-        if !difference.surplus.is_empty() {
-            self.leave(&difference.surplus).await?;
+        self.add(&changes.added).await?;
+        if !changes.removed.is_empty() {
+            self.leave(&changes.removed).await?;
+        }
+        // The last condition covers a run that was interrupted between adding and balancing.
+        let must_balance = !changes.added.is_empty()
+            || !changes.kept.is_empty()
+            || (!prepare && lacks_share(&before.nodes, 1..=count));
+        if must_balance {
+            self.call(|deadline| self.client.balance_once(true, BY, deadline))
+                .await?;
         }
         if prepare {
-            say!("No node above {count} is needed by the cluster.");
+            let sentence = format!("No node above {count} is needed by the cluster.");
+            self.arguments.report(&changes, &sentence);
             return Ok(());
         }
-        // The second condition covers a run that was interrupted between adding and balancing.
-        if !difference.missing.is_empty() || lacks_share(&nodes, 1..=count) {
-            self.balance(&difference.missing).await?;
+        if must_balance || before.balancing_once {
+            changes.warnings = self.wait_for_balancer().await?;
         }
-        say!("Nodes 1 to {count} are members of the cluster.");
+        let sentence = format!("Nodes 1 to {count} are members of the cluster.");
+        self.arguments.report(&changes, &sentence);
         Ok(())
     }
 
@@ -289,7 +362,11 @@ impl Resize {
     }
 
     /// Adds each node once it waits with an empty directory. A node that never starts therefore never becomes a member.
+    /// Also waits for their first reports, before which the planner gives them no replicas.
     async fn add(&self, ids: &[u32]) -> Result<(), Failure> {
+        if ids.is_empty() {
+            return Ok(());
+        }
         let mut missing: BTreeSet<u32> = ids.iter().copied().collect();
         self.wait_for(async || {
             let mut reasons = Vec::new();
@@ -304,16 +381,25 @@ impl Resize {
                     Process::Empty => {
                         self.call(|deadline| self.client.add_node(id, &address, deadline))
                             .await?;
-                        say!("Node {id} is added.");
+                        self.arguments.note(&format!("Node {id} is added."));
                         missing.remove(&id);
                     }
-                    Process::Silent => reasons.push(format!("node {id} to start at {address}")),
+                    Process::Silent => reasons.push(format!(
+                        "node {id} to answer at {address} (if it runs, check its log and its certificate)"
+                    )),
                     Process::WithData => reasons.push(format!(
                         "node {id} to delete its data from before its removal (if it does not, delete its volume)"
                     )),
                 }
             }
             Ok((!reasons.is_empty()).then(|| reasons.join(", and for ")))
+        })
+        .await?;
+        self.wait_for(async || {
+            let nodes = self.describe().await?.nodes;
+            let has_reported = |id: u32| nodes.iter().any(|node| node.id == id && node.answers);
+            let silent: Vec<u32> = ids.iter().copied().filter(|id| !has_reported(*id)).collect();
+            Ok((!silent.is_empty()).then(|| format!("the first report of {}", list(&silent))))
         })
         .await
     }
@@ -342,22 +428,12 @@ impl Resize {
             Ok(None)
         })
         .await?;
-        say!("Left the cluster: {}.", list(ids));
+        self.arguments.note(&format!("Left the cluster: {}.", list(ids)));
         Ok(())
     }
 
-    /// Balances the cluster once, and waits until that has finished.
-    async fn balance(&self, added: &[u32]) -> Result<(), Failure> {
-        // The balancer ignores a node until it has reported its capacity, and would find nothing to do.
-        self.wait_for(async || {
-            let nodes = self.describe().await?.nodes;
-            let has_reported = |id: u32| nodes.iter().any(|node| node.id == id && node.answers);
-            let silent: Vec<u32> = added.iter().copied().filter(|id| !has_reported(*id)).collect();
-            Ok((!silent.is_empty()).then(|| format!("the first report of {}", list(&silent))))
-        })
-        .await?;
-        self.call(|deadline| self.client.balance_once(true, BY, deadline))
-            .await?;
+    /// Waits until the balancer's round has ended, and returns warnings about its result.
+    async fn wait_for_balancer(&self) -> Result<Vec<String>, Failure> {
         self.wait_for(async || {
             let described = self.describe().await?;
             let is_balancing = |job: &&Job| job.ended_at == 0 && job.reason() == Reason::Balance;
@@ -365,7 +441,16 @@ impl Resize {
             let progress = format!("the balancer, with {open} open jobs");
             Ok((described.balancing_once || open > 0).then_some(progress))
         })
-        .await
+        .await?;
+        let DescribeReply {
+            nodes, mut warnings, ..
+        } = self.describe().await?;
+        // The round skips its moves while a node is silent, and can be stopped.
+        if lacks_share(&nodes, 1..=self.arguments.count) {
+            warnings
+                .push("A node has no shards. See `rotunda balance --dry-run`, or run this command again.".to_owned());
+        }
+        Ok(warnings)
     }
 
     async fn probe(&self, node: u32) -> Process {
@@ -412,7 +497,7 @@ impl Resize {
                     .next("moves that have begun continue: check rotunda jobs, then run this command again"));
             }
             if what != printed {
-                say!("waiting for {what}");
+                self.arguments.note(&format!("waiting for {what}"));
                 printed = what;
             }
             sleep(POLL_INTERVAL).await;

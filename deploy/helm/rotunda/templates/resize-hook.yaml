@@ -35,6 +35,8 @@ metadata:
   annotations:
     helm.sh/hook: {{ $events }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    # Otherwise Helm reports only that the Job has failed, and not why.
+    helm.sh/hook-output-log-policy: hook-failed
     argocd.argoproj.io/hook: PreSync
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
 spec:
