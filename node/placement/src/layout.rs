@@ -343,9 +343,10 @@ impl<'a> Layout<'a> {
             && !group.replicas.contains(&host)
     }
 
-    /// Whether the limits on open jobs allow one more between these hosts.
+    /// Whether the limits on open jobs allow one more between these hosts. An absent host has no limit: the leaders of
+    /// its shards send the data, so a larger cluster repairs it faster.
     pub(crate) fn has_job_slots(&self, from: Option<HostIx>, to: Option<HostIx>) -> bool {
-        from.is_none_or(|from| self.hosts[from].jobs_out < JOBS_PER_NODE)
+        from.is_none_or(|from| self.hosts[from].absent || self.hosts[from].jobs_out < JOBS_PER_NODE)
             && to.is_none_or(|to| self.hosts[to].jobs_in < JOBS_PER_NODE)
     }
 

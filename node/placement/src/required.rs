@@ -173,7 +173,11 @@ impl Required {
             let replicas = layout.groups[*group].replicas.iter();
             replicas.filter(|host| layout.hosts[**host].answers()).count()
         });
-        let mut unplaced = Vec::new();
+        // Saves the search for targets while thousands of shards wait for a job slot.
+        let has_free_slot = |layout: &Layout| {
+            (0..layout.hosts.len()).any(|host| layout.hosts[host].answers() && layout.has_job_slots(None, Some(host)))
+        };
+        let (mut unplaced, mut can_start) = (Vec::new(), has_free_slot(layout));
         for group in groups {
             let entry = &layout.groups[group];
             let count = entry.replicas.len();
@@ -193,10 +197,11 @@ impl Required {
             if from.is_some() || due_replicas(layout, entry) > 0 {
                 if !(0..layout.hosts.len()).any(|host| layout.accepts(host, group)) {
                     unplaced.push((group, from));
-                } else if layout.has_job_slots(from, None)
+                } else if can_start
                     && let Some(to) = layout.best_target(group, from, true, |_| true)
+                    && self.start(layout, group, from, Some(to.host), Reason::Repair)
                 {
-                    self.start(layout, group, from, Some(to.host), Reason::Repair);
+                    can_start = has_free_slot(layout);
                 }
             }
         }

@@ -384,7 +384,7 @@ impl Cluster {
         if let Some(from) = step.from {
             assert!(after.remove(&from), "{step:?}");
             assert!(
-                running.iter().filter(|job| job.from == step.from).count() < 2,
+                !self.machines[&from].up || running.iter().filter(|job| job.from == step.from).count() < 2,
                 "{step:?}"
             );
         }

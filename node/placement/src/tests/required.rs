@@ -18,6 +18,17 @@ fn absent_node_is_replaced_after_the_wait() {
 }
 
 #[test]
+fn replicas_of_an_absent_node_are_replaced_on_many_nodes_at_a_time() {
+    let mut cluster = Cluster::founded(12, 36);
+    cluster.machine(2).up = false;
+    cluster.run(10 * MINUTE);
+    while cluster.moves.is_empty() {
+        cluster.tick();
+    }
+    assert_eq!(cluster.reasons(), [Reason::Repair; 9]);
+}
+
+#[test]
 fn node_that_answers_in_between_is_not_replaced() {
     let mut cluster = Cluster::founded(4, 4);
     for _ in 0..2 {
@@ -115,9 +126,12 @@ fn repair_respects_capacity_and_disk_and_says_so() {
 #[test]
 fn jobs_of_shards_without_a_majority_do_not_stop_other_repairs() {
     let mut cluster = Cluster::at(&[""; 5]);
-    for replicas in [[3, 2, 1], [3, 2, 1], [3, 4, 1]] {
+    for replicas in [[3, 2, 1], [3, 2, 1], [3, 5, 1]] {
         cluster.add_shard(&replicas, None);
     }
+    // Only node 4 has room.
+    cluster.node(2).capacity = 2;
+    cluster.node(5).capacity = 1;
     cluster.machine(1).up = false;
     cluster.job_polls = 100;
     cluster.run(11 * MINUTE);
