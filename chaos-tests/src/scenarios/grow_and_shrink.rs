@@ -2,8 +2,9 @@
 //! leave, the oldest among them. While jobs move replicas, leaders of moving shards and of the meta group are killed.
 //!
 //! Besides the invariants, the scenario demands that replicas move, that every job ends within [`JOBS_END_WITHIN`] of
-//! the last fault, and that the p99 of holds stays within [`MAX_SLOWDOWN`] times that of the undisturbed cluster.
-//! [`run`](super::run) demands that no request fails.
+//! the last fault, and that the p99 of holds stays within [`MAX_SLOWDOWN`] times that of the undisturbed cluster, from
+//! the start of the first new node until the last leaving one is removed. [`run`](super::run) demands that no request
+//! fails.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -13,17 +14,24 @@ use rotunda_protocol::proto::placement::{DescribeReply, Step};
 use super::context::ScenarioContext;
 use super::distribution::Distribution;
 use super::fault::Fault;
+use super::run::Plan;
 use crate::cluster::OPERATOR;
 use crate::wait::{self, TIMEOUT};
 
 /// Log entries that replicas keep: few, so that new replicas begin with a snapshot, but those of some seconds, so that
 /// the audit reads each entry before it is purged.
 pub(super) const KEPT_LOG_ENTRIES: u64 = 500;
+/// The hot shard grows by about a tenth of this for each visitor and second. See [`snapshot_rate`].
+const SNAPSHOT_RATE_PER_VISITOR: usize = 16 * 1024;
 /// Holds that are answered within this time after a kill are left out of the p99. With the timing of this scenario an
 /// election starts 750 to 1,000 ms after the last heartbeat, so a failover fits in, also if it takes a second election.
 const FAILOVER: Duration = Duration::from_secs(2);
 /// The p99 of holds may be this many times the undisturbed one.
 const MAX_SLOWDOWN: u32 = 2;
+/// The p99 of fewer holds depends on less than five of them, and is not judged.
+const MIN_HOLDS: usize = 500;
+/// Interval between checks whether jobs have ended. More frequent queries would disturb the measurement.
+const JOBS_POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How soon after the last fault all jobs have to end.
 const JOBS_END_WITHIN: Duration = Duration::from_secs(60);
 /// Minimum time for which the undisturbed latency is measured.
@@ -32,6 +40,12 @@ const UNDISTURBED: Duration = Duration::from_secs(15);
 const KILLS_PER_PHASE: usize = 2;
 /// A kill follows this many milliseconds after a job was seen, so that it hits any step of the job.
 const KILL_DELAY_MS: std::ops::Range<u64> = 0..250;
+
+/// The nodes' `--snapshot-rate`, at which a move of the hot shard takes some seconds. The shards are small, so at the
+/// default rate nearly all jobs would end within [`FAILOVER`] after a kill, and no hold during a move would count.
+pub(super) fn snapshot_rate(plan: &Plan) -> usize {
+    SNAPSHOT_RATE_PER_VISITOR * plan.visitors * plan.times as usize
+}
 
 /// The kind of leader to kill.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,9 +95,14 @@ pub(super) async fn run(context: &mut ScenarioContext) -> Result<(), String> {
     };
     let added = cycle.grow([first, second]).await?;
     let left = cycle.shrink(added.len(), [second, first]).await?;
-    let holds = cycle.context.recorder.holds_since(disturbed_from);
+    // The removed nodes need some seconds to notice it. Nothing moves in that time, so it does not count.
+    let (holds, took) = (
+        cycle.context.recorder.holds_since(disturbed_from),
+        disturbed_from.elapsed(),
+    );
     let kills: Vec<Instant> = cycle.kills.iter().map(|kill| kill.at).collect();
     cycle.judge_latency(&undisturbed, &Distribution::of(&latencies(&holds, &kills)));
+    cycle.wait_until_left(&left).await?;
 
     let jobs = cycle.context.nemesis.cluster.placement().await?.jobs;
     let jobs = jobs.iter().filter(|job| Some(job.id) > last_job);
@@ -95,7 +114,7 @@ pub(super) async fn run(context: &mut ScenarioContext) -> Result<(), String> {
         "nodes {added:?} joined and nodes {left:?} left in {:.0} s: {} jobs done, {} cancelled, {snapshots} snapshots \
          installed; leaders killed: {of_shards} of moving shards, {of_meta} of the meta group; the jobs ended at most \
          {:.1} s after the last fault",
-        disturbed_from.elapsed().as_secs_f64(),
+        took.as_secs_f64(),
         done.len(),
         cancelled.len(),
         cycle.slowest_jobs.as_secs_f64(),
@@ -168,7 +187,7 @@ impl Cycle<'_> {
         Ok(added)
     }
 
-    /// Lets `count` nodes leave together: the oldest and random others. Returns them.
+    /// Lets `count` nodes leave together: the oldest and random others. Returns them once they are removed.
     async fn shrink(&mut self, count: usize, victims: [Victim; KILLS_PER_PHASE]) -> Result<Vec<u32>, String> {
         let cluster = &mut self.context.nemesis.cluster;
         let mut leaving = cluster.nodes();
@@ -176,16 +195,22 @@ impl Cycle<'_> {
         leaving.truncate(count);
         cluster.until_reported().await;
         cluster.leave(&leaving).await?;
-        let placement = self.kill_until_settled(victims).await?;
+        self.kill_until_settled(victims).await?;
+        Ok(leaving)
+    }
+
+    /// Waits until the removed nodes have exited, and checks that every shard is on the others.
+    async fn wait_until_left(&mut self, left: &[u32]) -> Result<(), String> {
         let cluster = &mut self.context.nemesis.cluster;
-        for node in &leaving {
+        for node in left {
             wait::try_until("nodes to leave", TIMEOUT, async || cluster.check_left(*node)).await?;
         }
         let staying: BTreeSet<u32> = cluster.nodes().into_iter().collect();
+        let placement = cluster.placement().await?;
         let mut shards = placement.shards.iter();
         match shards.find(|shard| shard.nodes.iter().copied().collect::<BTreeSet<u32>>() != staying) {
             Some(shard) => Err(format!("nodes {staying:?} stay, but a shard is elsewhere: {shard:?}")),
-            None => Ok(leaving),
+            None => Ok(()),
         }
     }
 
@@ -202,6 +227,7 @@ impl Cycle<'_> {
         let cluster = &self.context.nemesis.cluster;
         let remaining = JOBS_END_WITHIN.saturating_sub(since.elapsed());
         let settled = wait::try_until("all jobs to end after the last fault", remaining, async || {
+            tokio::time::sleep(JOBS_POLL_INTERVAL).await;
             let placement = cluster.placement().await?;
             match is_settled(&placement) {
                 true => Ok(placement),
@@ -260,18 +286,28 @@ impl Cycle<'_> {
     }
 
     fn judge_latency(&mut self, undisturbed: &Distribution, disturbed: &Distribution) {
-        let (Some(before), Some(during)) = (undisturbed.percentile(99), disturbed.percentile(99)) else {
-            let problems = (!self.context.plan.quick).then(|| "there were no holds to measure".to_owned());
-            return self.context.problems.extend(problems);
+        let plan = &self.context.plan;
+        let p99 = |holds: &Distribution| holds.percentile(99).filter(|_| holds.count() >= MIN_HOLDS);
+        let (Some(before), Some(during)) = (p99(undisturbed), p99(disturbed)) else {
+            let text = format!(
+                "too few holds for a p99: {} undisturbed and {} while the cluster grew and shrank; {MIN_HOLDS} are needed",
+                undisturbed.count(),
+                disturbed.count(),
+            );
+            // Earlier cycles have smaller shards, so their moves are shorter.
+            return match !plan.quick && self.context.cycle + 1 == plan.times {
+                true => self.context.problems.push(format!("{text}; use more --visitors")),
+                false => self.context.remarks.push(text),
+            };
         };
         let text = format!(
             "p99 of holds: {before:.1?} undisturbed ({} holds), {during:.1?} while the cluster grew and shrank ({} holds), \
              without those answered within {FAILOVER:?} after a kill ({})",
             undisturbed.count(),
             disturbed.count(),
-            self.context.plan.timing(),
+            plan.timing(),
         );
-        if during > before * MAX_SLOWDOWN && !self.context.plan.quick {
+        if during > before * MAX_SLOWDOWN && !plan.quick {
             let problem = format!("holds became more than {MAX_SLOWDOWN} times slower; {text}");
             self.context.problems.push(problem);
         } else {

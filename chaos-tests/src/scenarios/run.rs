@@ -356,7 +356,11 @@ async fn start_cluster(plan: &Plan, capabilities: &Capabilities, provider: Optio
     }
     match plan.scenario {
         Scenario::DamagedSnapshot => builder = builder.keep_log_entries(KEPT_LOG_ENTRIES),
-        Scenario::GrowAndShrink if !plan.quick => builder = builder.keep_log_entries(grow_and_shrink::KEPT_LOG_ENTRIES),
+        Scenario::GrowAndShrink if !plan.quick => {
+            builder = builder
+                .keep_log_entries(grow_and_shrink::KEPT_LOG_ENTRIES)
+                .node_flags(&format!("--snapshot-rate {}", grow_and_shrink::snapshot_rate(plan)));
+        }
         Scenario::LoseAZone => {
             builder = builder.replication(lose_a_zone::ZONES);
             for node in 1..=plan.founders() {
