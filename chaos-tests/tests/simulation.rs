@@ -6,6 +6,8 @@
 
 #[path = "simulation/backup.rs"]
 mod backup;
+#[path = "simulation/founding.rs"]
+mod founding;
 #[path = "simulation/meta_voters.rs"]
 mod meta_voters;
 #[path = "simulation/moves.rs"]

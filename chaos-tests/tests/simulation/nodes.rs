@@ -57,9 +57,9 @@ pub(super) fn connect(node: u32, dial: Arc<dyn Dial>) -> ClusterClient {
     })
 }
 
-/// Founds a cluster with one shard, and returns it with a client. Its logs are never purged, so its checkpoints flush
-/// no rows.
-pub(super) async fn found(nodes: u32, topology: Topology) -> (SimCluster, ClusterClient) {
+/// Starts the founders of a cluster with one shard, and returns it with a client. Its logs are never purged, so its
+/// checkpoints flush no rows.
+pub(super) fn start(nodes: u32, topology: Topology) -> (SimCluster, ClusterClient) {
     let net = Net::new(SeededRng::stream(SEED, "net"), LinkConditions::default());
     let size = ClusterSize {
         nodes,
@@ -70,6 +70,12 @@ pub(super) async fn found(nodes: u32, topology: Topology) -> (SimCluster, Cluste
     let client = connect(1, net.dial(CLIENT_HOST));
     let mut cluster = SimCluster::new(net, size, topology, SeededRng::stream(SEED, "world"));
     (1..=nodes).for_each(|node| cluster.start(node));
+    (cluster, client)
+}
+
+/// As [`start`], but waits until the cluster sells.
+pub(super) async fn found(nodes: u32, topology: Topology) -> (SimCluster, ClusterClient) {
+    let (cluster, client) = start(nodes, topology);
     let is_founded = async || client.map().cluster_version() >= PLACEMENT;
     until("the cluster is founded", is_founded).await;
     client.read_point(1, deadline()).await.unwrap();

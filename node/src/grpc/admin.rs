@@ -204,6 +204,7 @@ impl Admin for AdminService {
                 "at most {VENUES_PER_REQUEST} venues at a time"
             )));
         }
+        self.meta.until_founded().await;
         let cluster_version = self.meta.watch().borrow().cluster_version.number();
         let command = crate::meta::regions::assignment(network, slugs, &regions, cluster_version)
             .map_err(Status::invalid_argument)?;
@@ -260,6 +261,7 @@ impl Admin for AdminService {
 
     async fn create_token(&self, request: Request<CreateTokenRequest>) -> Result<Response<TokenReply>, Status> {
         let request = request.into_inner();
+        self.meta.until_founded().await;
         // Whether the names of tokens are unique, and their number limited, within each museum network instead of the
         // cluster.
         let by_network = request.by_network && self.meta.watch().borrow().cluster_version.number() >= NETWORK_TOKENS;

@@ -251,9 +251,19 @@ impl MetaState {
     /// founder has registered which versions it supports.
     #[must_use]
     pub fn initial_version(&self) -> Option<u32> {
-        let is_new = self.cluster_version.is_initial() && self.venues.is_empty() && self.tokens.is_empty();
         let newest = newest_for_all(&self.nodes);
-        (is_new && !self.shards.is_empty() && newest > self.cluster_version.number()).then_some(newest)
+        (self.is_new() && !self.shards.is_empty() && newest > self.cluster_version.number()).then_some(newest)
+    }
+
+    /// True while a new cluster may still be raised to its [initial version](Self::initial_version).
+    #[must_use]
+    pub fn is_being_founded(&self) -> bool {
+        let lacks_founder = || self.shards.is_empty() || self.nodes.values().any(|node| node.version.is_empty());
+        self.is_new() && (lacks_founder() || self.initial_version().is_some())
+    }
+
+    fn is_new(&self) -> bool {
+        self.cluster_version.is_initial() && self.venues.is_empty() && self.tokens.is_empty()
     }
 
     /// Converts the map for a router that already has the tokens and sessions of `before`. The result contains only

@@ -1,7 +1,7 @@
 //! This node's replica of the meta group: the shard map as far as it is applied here, and proposals to change it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -34,6 +34,10 @@ const CONFIRM_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// cannot apply the log, and an old map still lets operators see the cluster.
 const REPLAY_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How long the first venue or token of a new cluster waits for a founder that has not registered. It is shorter than a
+/// request's deadline.
+const FOUNDING_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// HTTP/2's default window; the answer is a few bytes.
 const WINDOW_BYTES: u32 = 65_535;
 
@@ -47,6 +51,8 @@ pub struct Meta {
     map: watch::Receiver<MetaState>,
     venue_shards: ArcSwap<VenueShards>,
     started: Instant,
+    /// When [`Meta::until_founded`] stops waiting. All calls share it, so that a retry does not wait again.
+    founding_deadline: OnceLock<Instant>,
     dial: Arc<dyn Dial>,
     /// For each shard, the last job whose final members this node has committed as its leader.
     outcomes: Mutex<BTreeMap<u64, (u64, JobOutcome)>>,
@@ -75,6 +81,7 @@ impl Meta {
             map,
             venue_shards: ArcSwap::default(),
             started: Instant::now(),
+            founding_deadline: OnceLock::new(),
             dial: Arc::clone(&context.dial),
             outcomes: Mutex::default(),
             is_removed: watch::Sender::new(false),
@@ -100,6 +107,16 @@ impl Meta {
             "the replay of the log",
         );
         let _ = tokio::time::timeout_at(self.started + REPLAY_TIMEOUT, replayed).await;
+    }
+
+    /// On the leader, waits until a new cluster has its initial version; see [`FOUNDING_TIMEOUT`]. A venue or token that
+    /// came earlier would keep the cluster at the oldest version, until an operator raises it.
+    pub async fn until_founded(&self) {
+        let mut map = self.watch();
+        if self.group.leadership.leads() && map.borrow().is_being_founded() {
+            let deadline = *self.founding_deadline.get_or_init(|| Instant::now() + FOUNDING_TIMEOUT);
+            let _ = tokio::time::timeout_at(deadline, map.wait_for(|map| !map.is_being_founded())).await;
+        }
     }
 
     /// Returns true once this node's map contains every change that was committed before the call. Returns false if
