@@ -351,6 +351,7 @@ impl Builder {
             _machine: machine,
         };
         cluster.until_leaders_elected().await;
+        cluster.until_founded().await;
         cluster.until_router_ready().await;
         cluster
     }

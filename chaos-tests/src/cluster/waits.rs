@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use rotunda_protocol::client::ReplicaStatus;
+use rotunda_protocol::version::INITIAL_VERSION;
 
 use super::{Cluster, QUERY_TIMEOUT, http};
 use crate::wait;
@@ -35,6 +36,20 @@ impl Cluster {
                 Ok(())
             } else {
                 Err(format!("{} of {shards}: {led:?}", led.len()))
+            }
+        })
+        .await;
+    }
+
+    /// Waits until a new cluster has raised its version. Its shards may have leaders before that.
+    pub(super) async fn until_founded(&mut self) {
+        wait::until("the version of the new cluster", async || {
+            self.assert_processes_run();
+            let map = self.client.map();
+            // A restored cluster keeps the version of its backup.
+            match map.cluster_version() > INITIAL_VERSION || !map.venues().is_empty() {
+                true => Ok(()),
+                false => Err(format!("{:?}", map.nodes())),
             }
         })
         .await;
