@@ -139,18 +139,21 @@ fn the_last_command_of_a_router_that_dies_is_in_the_history() {
     assert_eq!(simulate(&["--seed", "95", "--minutes", "10"])["sound"], true);
 }
 
-/// I21 once took a descriptor that was lost to damage for the deletion of a listed replica.
+/// I21 once took a descriptor that was lost to damage for the deletion of a listed replica (seed 69), and a lost
+/// tombstone for the start of a deleted one (seed 193).
 #[test]
-#[ignore = "make test-all: a simulation in which the disk of a joining node is damaged"]
-fn damage_to_a_new_replica_is_no_deletion() {
-    // Not every kind of fault takes effect in this seed, so the exit code is not 0.
-    let output = chaos(&["simulate", "--seed", "69", "--minutes", "5", "--output", "json"]);
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(
-        report["seeds"]["69"]["violations"],
-        Value::Array(Vec::new()),
-        "{report:#}"
-    );
+#[ignore = "make test-all: simulations in which a disk is damaged right after a move"]
+fn damage_neither_deletes_nor_starts_a_replica() {
+    for seed in ["69", "193"] {
+        // Not every kind of fault takes effect in these seeds, so the exit code is not 0.
+        let output = chaos(&["simulate", "--seed", seed, "--minutes", "5", "--output", "json"]);
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!(
+            report["seeds"][seed]["violations"],
+            Value::Array(Vec::new()),
+            "{report:#}"
+        );
+    }
 }
 
 /// A developer who searches for the cause of a violation repeats its seed with more detailed logs. The run must stay

@@ -64,6 +64,9 @@ impl Invariant for RemovedReplicas {
                     }
                     deleted.insert(*replica, line.line);
                 }
+                // Damage can also take a tombstone, so that the disk shows the deleted replica again. The node then refuses
+                // to start; the checks above would notice if the replica took part.
+                Event::Created(replica) if is_damaged(replica.node, line.at_ns) => {}
                 Event::Created(replica) => {
                     if let Some(earlier) = deleted.get(replica) {
                         found(format!("{replica} was started again after its deletion"), Some(earlier));
