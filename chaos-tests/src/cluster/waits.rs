@@ -46,8 +46,9 @@ impl Cluster {
         wait::until("the version of the new cluster", async || {
             self.assert_processes_run();
             let map = self.client.map();
-            // A restored cluster keeps the version of its backup.
-            match map.cluster_version() > INITIAL_VERSION || !map.venues().is_empty() {
+            // A cluster with a venue or a token keeps its version.
+            let is_in_use = !map.venues().is_empty() || !map.tokens().is_empty();
+            match map.cluster_version() > INITIAL_VERSION || is_in_use {
                 true => Ok(()),
                 false => Err(format!("{:?}", map.nodes())),
             }
