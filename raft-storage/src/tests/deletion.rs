@@ -364,7 +364,7 @@ async fn deletion_on_a_full_disk_finishes_after_a_restart() {
         let left = disk.groups().get(&GROUP).copied();
         with_rows_left += u32::from(left.is_some_and(|left| left.replica.is_none() && left.rows));
 
-        // A full disk is no damage: the operator must not be told to replace the node.
+        // A full disk is no damage: the error must not advise replacing the node.
         if let Err(error) = storage.try_store(storage.config()).await {
             assert!(matches!(error, OpenError::Io { .. }), "{bytes}: {error}");
             assert!(error.to_string().contains("No space left"), "{bytes}: {error}");

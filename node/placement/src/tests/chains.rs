@@ -174,7 +174,7 @@ fn placement_exists(cluster: &Cluster, gone: &BTreeSet<u32>, most_risks: &[(usiz
     !ways.is_empty()
 }
 
-/// Nodes at these places with little room, and shards with so many replicas. With `share`, they may share zones.
+/// Generates nearly full nodes at the given places, and shards on them. With `share`, replicas may share a zone.
 fn almost_full(
     places: impl Strategy<Value = Vec<&'static str>>,
     replicas: usize,
