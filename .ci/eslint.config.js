@@ -43,7 +43,7 @@ export default [
     },
   },
   { files: ['router/web/static/**/*.js'], ignores: [WORKERS], languageOptions: { globals: globals.browser } },
-  { files: ['chaos-tests/mailbox/page/*.js'], languageOptions: { globals: globals.browser } },
+  { files: ['deploy/demo/mailbox/page/*.js'], languageOptions: { globals: globals.browser } },
   { files: [WORKERS], languageOptions: { globals: globals.serviceworker } },
   // Museums load this file with a plain script element.
   { files: ['router/web/static/**/embed.js'], languageOptions: { sourceType: 'script' } },

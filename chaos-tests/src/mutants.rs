@@ -30,7 +30,7 @@ impl Seeded {
     /// Relays of each simulation that searches for the bug. They would only slow down the search for other bugs.
     #[must_use]
     pub fn relays(&self) -> u32 {
-        if self.place.starts_with("router/outbox/") { 2 } else { 0 }
+        if self.place.starts_with("router/relay/outbox/") { 2 } else { 0 }
     }
 
     /// Whether the search needs replicas that move: see [`Plan::elasticity`](crate::sim::plan::Plan::elasticity).
@@ -362,7 +362,7 @@ pub const SEEDED: &[Seeded] = &[
         mutant: Mutant::PositionBeforeConfirm,
         breaks: "the position after a batch is recorded before the broker has confirmed it",
         source: "Kafka's documentation of consumers: an offset that is committed too early gives at-most-once delivery",
-        place: "router/outbox/src/batches.rs",
+        place: "router/relay/outbox/src/batches.rs",
         faults: RELAYS,
         minutes: 4,
     },
@@ -370,7 +370,7 @@ pub const SEEDED: &[Seeded] = &[
         mutant: Mutant::RetriesLostAtTakeover,
         breaks: "the next holder of a lease forgets the events that wait for a retry",
         source: "queues of retries that exist only in memory",
-        place: "router/outbox/src/window.rs",
+        place: "router/relay/outbox/src/window.rs",
         faults: RELAYS,
         minutes: 3,
     },

@@ -1,4 +1,4 @@
-//! The fake payment provider (`chaos-tests/payment-provider`) as a process beside a test cluster.
+//! The fake payment provider (`deploy/demo/payment-provider`) as a process beside a test cluster.
 //!
 //! Routers need the provider's address before they start, and the provider needs a router's address for webhooks. So a
 //! test first chooses the provider's address and keys ([`PaymentProvider::plan`]), then starts the cluster with

@@ -1,4 +1,4 @@
-//! The payment provider of a simulation: the fake provider of `chaos-tests/payment-provider` as a state machine, in
+//! The payment provider of a simulation: the fake provider of `deploy/demo/payment-provider` as a state machine, in
 //! simulated time. [`SimProvider`] is the transport of the routers' real client. From time to time the provider fails
 //! in another way: it is slow or down, loses answers, answers 500 with or without the effect, refuses requests, or lets
 //! refunds fail. Webhooks are often late, repeated or lost.

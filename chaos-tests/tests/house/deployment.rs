@@ -105,7 +105,7 @@ fn every_environment_variable_of_a_deployment_is_read_by_a_program() {
         "router/src/config/flags.rs",
         "router/src/config/certificates.rs",
         "router/relay/src/config/flags.rs",
-        "deploy/tls/src/files.rs",
+        "node/tls/src/files.rs",
         "deploy/cli/src/args.rs",
         "deploy/cli/src/args/backup.rs",
         "deploy/cli/src/args/certs.rs",

@@ -7,7 +7,7 @@ use crate::tree::{self, File};
 
 /// Folders with code that registers metrics. chaos-tests is not one of them: it reads metrics by name, as monitoring
 /// does.
-const REGISTERING: &[&str] = &["deploy/tls/src/", "node/", "router/", "raft-storage/", "deploy/cli/"];
+const REGISTERING: &[&str] = &["node/tls/src/", "node/", "router/", "raft-storage/", "deploy/cli/"];
 
 fn registering_sources() -> impl Iterator<Item = File> {
     let files = tree::sources().into_iter();

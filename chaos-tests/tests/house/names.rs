@@ -44,12 +44,13 @@ const RULES: &[Rule] = &[
             "router/relay/src/payload.rs",
             "deploy/backup/src/manifest.rs",
             "deploy/cli/",
+            "deploy/demo/",
             "chaos-tests/",
             "dashboards/generator/",
             // Log lines are JSON objects.
-            "deploy/telemetry/src/logs/",
+            "node/telemetry/src/logs/",
             // Support bundles contain the settings of any server.
-            "deploy/telemetry/src/support.rs",
+            "node/telemetry/src/support.rs",
             "dashboards/overview/",
             "raft-storage/src/record.rs",
         ],

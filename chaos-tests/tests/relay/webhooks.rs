@@ -1,6 +1,6 @@
 //! Webhooks, from a sale in a real cluster to a receiver on loopback.
 //!
-//! Refused addresses are not tested here, but with a fake resolver and connector in `router/webhooks/tests`.
+//! Refused addresses are not tested here, but with a fake resolver and connector in `router/relay/webhooks/tests`.
 
 mod receiver;
 

@@ -1,6 +1,6 @@
 //! The server that sends what happens in a cluster to others: mail to buyers, webhooks, and events for brokers.
 //!
-//! A relay is a client of the cluster and stores nothing itself. `router/outbox` decides which event goes where and
+//! A relay is a client of the cluster and stores nothing itself. `router/relay/outbox` decides which event goes where and
 //! when. This crate is the process around it, and connects it to the real receivers.
 //!
 //! | file | what |

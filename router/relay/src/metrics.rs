@@ -1,4 +1,4 @@
-//! The relay's metrics page. `dashboards/metrics` declares the metrics, and `router/outbox` records those of sinks.
+//! The relay's metrics page. `dashboards/metrics` declares the metrics, and `router/relay/outbox` records those of sinks.
 
 use std::time::Duration;
 

@@ -47,7 +47,7 @@ fn every_language_has_every_text_with_the_same_variables() {
 
 #[test]
 fn code_and_texts_use_the_same_ids() {
-    let folders = ["src", "../web/src", "../mail/src", "../documents/src"];
+    let folders = ["src", "../web/src", "../relay/mail/src", "../documents/src"];
     let code = folders
         .map(|folder| sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)))
         .concat();

@@ -58,7 +58,7 @@ fn museum_adds_a_note_and_keeps_the_rest() {
 
 #[test]
 fn examples_in_the_manual_are_valid() {
-    let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/mail.md")).unwrap();
+    let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/mail.md")).unwrap();
     let examples: Vec<_> = manual
         .split("```jinja\n")
         .skip(1)

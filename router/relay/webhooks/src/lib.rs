@@ -5,7 +5,7 @@
 //! proxies can lead it elsewhere.
 //!
 //! Routers use [`Secret::generate`] and [`Policy::check_url`]; relays use [`Sender`]. This crate knows nothing of
-//! events, order and retries: see `router/outbox`.
+//! events, order and retries: see `router/relay/outbox`.
 //!
 //! | file | what |
 //! |---|---|
