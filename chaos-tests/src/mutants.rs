@@ -30,7 +30,11 @@ impl Seeded {
     /// Relays of each simulation that searches for the bug. They would only slow down the search for other bugs.
     #[must_use]
     pub fn relays(&self) -> u32 {
-        if self.place.starts_with("router/relay/outbox/") { 2 } else { 0 }
+        if self.place.starts_with("router/relay/outbox/") {
+            2
+        } else {
+            0
+        }
     }
 
     /// Whether the search needs replicas that move: see [`Plan::elasticity`](crate::sim::plan::Plan::elasticity).

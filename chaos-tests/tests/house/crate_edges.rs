@@ -2,6 +2,7 @@
 //! docs/architecture.md with its reason, then to the tables here.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::process::Command;
 
 use crate::tree;
@@ -147,6 +148,9 @@ const EDGES: &[(&str, &[&str])] = &[
     ),
 ];
 
+/// The top folders. A crate depends only on crates in its own folder or an earlier one, except for [`OPTIONAL`] ones.
+const FOLDERS: &[&str] = &["dashboards", "raft-storage", "node", "router", "deploy", "chaos-tests"];
+
 /// Crates that are only compiled with a feature. `rotunda-mutant` has the seeded bugs: they are planted in the product
 /// on purpose, to test whether the simulator finds them.
 const OPTIONAL: &[&str] = &["rotunda-mutant"];
@@ -247,6 +251,33 @@ fn crates_depend_only_on_permitted_crates() {
     assert_eq!(
         found, allowed,
         "left: the manifests; right: the dependencies that docs/architecture.md permits"
+    );
+}
+
+/// Covers the dependencies of tests, too.
+#[test]
+fn folders_depend_one_way() {
+    let root = tree::root().canonicalize().expect("the repository");
+    let rank = |path: &serde_json::Value| {
+        let path = Path::new(path.as_str().expect("a path"))
+            .canonicalize()
+            .expect("a file");
+        let rank = FOLDERS.iter().position(|folder| path.starts_with(root.join(folder)));
+        rank.unwrap_or_else(|| panic!("{} is in none of {FOLDERS:?}", path.display()))
+    };
+    let mut found = Vec::new();
+    for package in packages() {
+        let own = rank(&package["manifest_path"]);
+        for dependency in package["dependencies"].as_array().expect("dependencies") {
+            let is_optional = OPTIONAL.iter().any(|optional| dependency["name"] == *optional);
+            if dependency["path"].is_string() && !is_optional && rank(&dependency["path"]) > own {
+                found.push(format!("{} depends on {}", package["name"], dependency["name"]));
+            }
+        }
+    }
+    tree::assert_none(
+        &format!("A crate may only depend on its own folder and earlier ones of {FOLDERS:?}:"),
+        &found,
     );
 }
 
