@@ -21,7 +21,8 @@ const EDGES: &[(&str, &[&str])] = &[
     // Telemetry passes traces from routers to nodes, and needs the protocol crate for that.
     ("rotunda-telemetry", &["rotunda-metrics", "rotunda-protocol"]),
     ("rotunda-tls", &["rotunda-metrics"]),
-    ("rotunda-booking", &["rotunda-mutant"]),
+    ("rotunda-booking", &["rotunda-booking-derive", "rotunda-mutant"]),
+    ("rotunda-booking-derive", &[]),
     ("rotunda-placement", &[]),
     ("rotunda-raft-storage", &["rotunda-metrics", "rotunda-mutant"]),
     (
@@ -201,6 +202,7 @@ const BOOKING_DEPENDENCIES: &[&str] = &[
     "hashbrown",
     "iso_currency",
     "jiff",
+    "rotunda-booking-derive",
     "rotunda-mutant",
     "sha2",
     "smallvec",

@@ -7,6 +7,7 @@
 //! online gates only one admits it. Two gates that are cut off from each other may both admit the same ticket; the
 //! later scan is then reported as a duplicate.
 
+use crate::codec::wire::Wire;
 use crate::ids::{SlotRef, TicketId};
 use crate::outcome::{TicketStatus, TicketView};
 use crate::time::{HOUR, Timestamp};
@@ -21,17 +22,19 @@ pub const MAX_MERGED: usize = 1_024;
 pub const MAX_GATE: usize = 64;
 
 /// Direction of a passage.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum Direction {
     /// The visitor enters the building.
+    #[wire(since = V1)]
     Entry = 0,
     /// The visitor leaves the building.
+    #[wire(since = V1)]
     Exit = 1,
 }
 
 /// A device's scan of a ticket, without its time: the content of an online check.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Admit {
     /// The ticket, possibly of another venue.
     pub ticket: TicketId,
@@ -46,7 +49,7 @@ pub struct Admit {
 }
 
 /// A scan by an offline gate.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Scan {
     /// The ticket, gate and device.
     pub admit: Admit,
@@ -55,7 +58,7 @@ pub struct Scan {
 }
 
 /// The verdict on a scan. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum Verdict {
     /// Admitted.
@@ -128,7 +131,7 @@ impl Verdict {
 }
 
 /// A scan with its verdict.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct AdmissionView {
     /// The ticket.
     pub ticket: TicketId,
@@ -154,7 +157,7 @@ pub struct AdmissionView {
 }
 
 /// The accepted entry because of which a later scan is a duplicate.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct FirstAdmission {
     /// Time of the scan.
     pub at: Timestamp,
@@ -167,7 +170,7 @@ pub struct FirstAdmission {
 }
 
 /// What a ticket admits its holder to, shown to staff at the gate.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Admits {
     /// Id of the unit (ticket type).
     pub unit: String,
@@ -180,7 +183,7 @@ pub struct Admits {
 }
 
 /// A ticket with its scans.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct TicketScans {
     /// The ticket.
     pub ticket: TicketView,
@@ -201,7 +204,7 @@ pub struct TicketScans {
 }
 
 /// Entries and exits in one hour with tickets for one product.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct FootfallView {
     /// Service day of the tickets.
     pub day: crate::time::ServiceDay,
@@ -235,7 +238,7 @@ pub(crate) struct RecordedScan {
 }
 
 /// Whether the building had room for a visitor who wanted to enter. The numbers are stored.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub(crate) enum Occupancy {
     /// The building had room, or this was not checked, as for exits and for scans by offline gates.

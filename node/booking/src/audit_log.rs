@@ -8,7 +8,7 @@
 //! Lines name a booking by its reference, never by its id, because readers of the log must not be able to change
 //! bookings.
 
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::command::{Actor, Command, Operation, SlotChange, Visits};
 use crate::ids::{BookingId, TicketId, VenueNo};
 use crate::inventory::Transaction;
@@ -33,7 +33,7 @@ pub const MAX_ABOUT_EDIT: usize = 1_000;
 pub const MAX_AUDIT_LINES: u32 = 1_000;
 
 /// One recorded command.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct AuditLine {
     /// Number within the venue, from 1, without gaps.
     pub number: u64,
@@ -50,16 +50,6 @@ pub struct AuditLine {
     /// Reason for the refusal; `None` if the operation succeeded.
     pub refused: Option<RefusalCode>,
 }
-
-wire_struct!(AuditLine {
-    number,
-    index,
-    at,
-    actor,
-    operation,
-    about,
-    refused
-});
 
 /// Records a command that made a booking.
 pub(crate) fn append_hold(transaction: &mut Transaction<'_>, command: &Command, id: RecordId) -> Result<(), RowsError> {

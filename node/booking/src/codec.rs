@@ -1,21 +1,18 @@
 //! Binary encoding of log entries, commands, replies, queries and answers.
 //!
-//! The layouts are written by hand: a version byte, then big-endian fields in a fixed order. The router encodes a
+//! A layout is a version byte, then big-endian fields in the order of declaration (see [`wire`]). The router encodes a
 //! command once, and its bytes stay the same from there on. [`EntryBuilder`] concatenates encoded commands, and
 //! [`split_replies`] splits encoded replies, so a node can add a command to the log, and return its reply, without
 //! decoding either. Decoders never panic, whatever the input, and allocate at most a small multiple of its size.
 //!
 //! Values of rows use the same layouts behind a version byte of their own (see `state`).
 
-mod domain;
 mod entry;
-mod orders;
+mod layout;
 mod outcome;
-mod query;
-mod relay;
-mod staff;
-mod vouchers;
-pub(crate) mod wire;
+pub(crate) mod variants;
+mod venue;
+pub mod wire;
 
 use bytes::Bytes;
 
@@ -23,7 +20,7 @@ pub(crate) use self::entry::RepliesBuilder;
 pub use self::entry::{EntryBuilder, decode_entry, encode_entry, encode_replies, split_replies};
 pub(crate) use self::outcome::OUTCOME_BOOKING;
 use self::wire::{Reader, Wire, Writer};
-use crate::command::{Command, CommandIdentity, Operation, Rules};
+use crate::command::{Actor, Command, CommandIdentity, Operation, Rules};
 use crate::ids::VenueNo;
 use crate::live::ChangeSet;
 use crate::outcome::Reply;
@@ -80,7 +77,13 @@ pub fn encode_command(command: &Command) -> Bytes {
     encode(command, 160)
 }
 
-/// Checks an encoded command completely, and returns its identity and the oldest rules that support its operation. A
+// A part of a command that states no version would pass as older than it is, and stop the replicas that do not know it.
+const _: () = Command::LAYOUT.assert_versioned();
+
+/// The number of [`Operation::Probe`].
+const OPERATION_PROBE: u8 = 17;
+
+/// Checks an encoded command completely, and returns its identity and the oldest rules that support all its parts. A
 /// node calls this for every command from outside before proposing it, because an entry that does not decode would stop
 /// every replica. Checking a hold allocates nothing, unless it has an actor or a claim.
 ///
@@ -88,9 +91,18 @@ pub fn encode_command(command: &Command) -> Bytes {
 /// If [`decode_command`] would fail.
 pub fn check_command(bytes: &[u8]) -> Result<(CommandIdentity, Rules), CodecError> {
     let mut reader = Reader::versioned(VERSION, bytes)?;
-    let (identity, operation, rules) = domain::check_command(&mut reader)?;
+    // In the order of the fields of `Command`.
+    let identity = CommandIdentity {
+        key: reader.take()?,
+        fingerprint: reader.take()?,
+        venue: reader.take()?,
+    };
+    Option::<Box<Actor>>::skip(&mut reader)?;
+    let operation = reader.clone().take::<u8>()?;
+    Operation::skip(&mut reader)?;
+    let rules = reader.rules();
     reader.end()?;
-    check_reserve(identity.venue, operation == domain::OPERATION_PROBE)?;
+    check_reserve(identity.venue, operation == OPERATION_PROBE)?;
     Ok((identity, rules))
 }
 

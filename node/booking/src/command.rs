@@ -4,6 +4,7 @@
 
 use crate::admission::{Admit, Scan};
 use crate::catalogue::VenueDefinition;
+use crate::codec::wire::Wire;
 use crate::goods::GoodRequest;
 use crate::ids::{BookingId, CommandKey, SlotRef, VenueNo};
 use crate::orders::OrderCommand;
@@ -54,7 +55,7 @@ pub struct Entry {
 }
 
 /// One command, with the fields that make retries safe.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Command {
     /// Identifies the command for deduplication. `None` for commands that are idempotent by content (such as imports,
     /// uploads of scans, cancelled visits and probes), and for those that the leader itself proposes (slots, expiry).
@@ -96,7 +97,7 @@ pub struct CommandIdentity {
 
 /// The holder of the token with which a command was sent, usually a member of staff. The router has authenticated and
 /// authorized them.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Actor {
     /// Name of the token.
     pub name: String,
@@ -107,23 +108,30 @@ pub struct Actor {
 }
 
 /// The role of a caller, which decides what they may do. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum Role {
     /// An anonymous visitor: looks for free places, holds them and buys tickets. The secret in the booking's id
     /// authorizes reading and changing it.
+    #[wire(since = V1)]
     Visitor = 0,
     /// A kiosk in the hall.
+    #[wire(since = V1)]
     Kiosk = 1,
     /// The ticket counter: also sells slots that have begun, and takes cash.
+    #[wire(since = V1)]
     Counter = 2,
     /// A gate: scans tickets.
+    #[wire(since = V1)]
     Gate = 3,
     /// A reseller.
+    #[wire(since = V1)]
     Reseller = 4,
     /// Manages venues: slots, reports, ledger, keys.
+    #[wire(since = V1)]
     Manager = 5,
     /// Operates the cluster.
+    #[wire(since = V1)]
     Operator = 6,
 }
 
@@ -161,13 +169,16 @@ impl Role {
 }
 
 /// An operation on a venue.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Operation {
     /// Create or replace the venue's catalogue. Importing the same definition again changes nothing.
+    #[wire(0, since = V1)]
     ImportVenue(Box<VenueDefinition>),
     /// Set the slots of one product on one service day, as computed by the leader (see [`crate::calendar`]).
+    #[wire(1, since = V1)]
     SetSlots(SlotPlan),
     /// Change one slot by hand.
+    #[wire(2, since = V1)]
     ChangeSlot {
         /// The slot.
         slot: SlotRef,
@@ -175,13 +186,16 @@ pub enum Operation {
         change: SlotChange,
     },
     /// Reserve places for a limited time.
+    #[wire(3, since = V1)]
     Hold(HoldRequest),
     /// Restart the hold's time limit.
+    #[wire(4, since = V1)]
     Extend {
         /// The booking.
         booking: BookingId,
     },
     /// Sell the held places and issue the tickets.
+    #[wire(5, since = V1)]
     Confirm {
         /// The booking.
         booking: BookingId,
@@ -191,11 +205,15 @@ pub enum Operation {
         payment: Option<Payment>,
     },
     /// Release a hold.
+    #[wire(6, since = V1)]
     Release {
         /// The booking.
         booking: BookingId,
     },
     /// Cancel a confirmed booking, or some of its lines.
+    #[wire(7, since = V1)]
+    #[wire(18, since = V2)]
+    #[wire(with = crate::codec::variants::cancel)]
     Cancel {
         /// The booking.
         booking: BookingId,
@@ -207,12 +225,16 @@ pub enum Operation {
     },
     /// Expire holds of the venue whose deadline has passed, and cancel the bookings of tours that have too few visitors
     /// at their cutoff (the time at which it is decided whether a tour takes place).
+    #[wire(8, since = V1)]
     Expire {
         /// The command stops after ending this many holds and bookings. The bookings of a cancelled tour end together,
         /// so they may exceed the limit.
         limit: u32,
     },
     /// Replace all lines of a confirmed booking with others at the same venue, in one entry.
+    #[wire(9, since = V1)]
+    #[wire(19, since = V2)]
+    #[wire(with = crate::codec::variants::rebook)]
     Rebook {
         /// The booking.
         booking: BookingId,
@@ -225,15 +247,19 @@ pub enum Operation {
         payment: Option<Payment>,
     },
     /// Check a ticket at an online gate and, if it is valid, record the entry or exit.
+    #[wire(10, since = V1)]
     Admit(Admit),
     /// Like [`Operation::Admit`], but sent by staff who let the visitor in even if the building is full.
+    #[wire(20, since = V2)]
     LetIn(Admit),
     /// Upload scans that gates made while offline.
+    #[wire(11, since = V1)]
     MergeScans {
         /// The scans, in any order. Uploading a scan again changes nothing.
         scans: Vec<Scan>,
     },
     /// Staff annul a scan because the visitor did not pass the gate.
+    #[wire(12, since = V1)]
     Annul {
         /// Id of the device that scanned the ticket.
         device: String,
@@ -241,6 +267,7 @@ pub enum Operation {
         device_seq: u64,
     },
     /// Add a key that signs the venue's tickets. Older keys stay valid until they are retired.
+    #[wire(13, since = V1)]
     AddTicketKey {
         /// The private key (RFC 8032), a random value from the router.
         seed: [u8; 32],
@@ -248,11 +275,13 @@ pub enum Operation {
         first_only: bool,
     },
     /// Retire a key: offline gates no longer accept tickets signed with it.
+    #[wire(14, since = V1)]
     RetireTicketKey {
         /// Number of the key.
         key: u16,
     },
     /// Open a cash drawer at a counter.
+    #[wire(15, since = V1)]
     OpenDrawer {
         /// Id of the drawer.
         drawer: String,
@@ -260,6 +289,7 @@ pub enum Operation {
         float: i64,
     },
     /// Count and close a cash drawer.
+    #[wire(16, since = V1)]
     CloseDrawer {
         /// Id of the drawer.
         drawer: String,
@@ -267,6 +297,7 @@ pub enum Operation {
         counted: i64,
     },
     /// Cancel visits that will not take place. Each of the named bookings loses only the lines that match `visits`.
+    #[wire(24, since = V2)]
     CancelVisits {
         /// The visits to cancel.
         visits: Visits,
@@ -276,10 +307,13 @@ pub enum Operation {
     },
     /// A prober (a task in each router that tests whether shards accept bookings) holds or releases a place in the
     /// shard's reserve. Only probes use the reserve, so they take no place from visitors.
+    #[wire(17, since = V1)]
     Probe(Probe),
     /// Create or change an order or one of its legs, or sell a booking on account.
+    #[wire(30, since = V3)]
     Order(Box<OrderCommand>),
     /// Like [`Operation::LetIn`], and also if the ticket is for another time or day.
+    #[wire(40, since = V3)]
     Waive {
         /// The scan.
         admit: Admit,
@@ -287,18 +321,22 @@ pub enum Operation {
         scanned_at: Option<Timestamp>,
     },
     /// Record how far a relay has delivered the venue's events, or change a subscription or a mail template.
+    #[wire(41, since = V3)]
     Relay(Box<RelayCommand>),
     /// Issue or change a gift card or a promo code.
+    #[wire(50, since = V3)]
     Voucher(Box<VoucherCommand>),
     /// Like [`Operation::Hold`], with goods or a highest total. They are not fields of [`HoldRequest`], which programs
     /// that use the client library construct.
+    #[wire(51, since = V3)]
     HoldWith(HoldRequest, Box<HoldExtras>),
     /// Replace the venue's catalogue, unless somebody else has changed it in the meantime.
+    #[wire(45, since = V3)]
     EditCatalogue(Box<CatalogueEdit>),
 }
 
 /// See [`Operation::EditCatalogue`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct CatalogueEdit {
     /// Revision of the catalogue that was edited.
     pub expected: u64,
@@ -310,7 +348,7 @@ pub struct CatalogueEdit {
 
 /// See [`Operation::Probe`]. The command's venue is [`VenueNo::RESERVE`]. It has no key, because it is idempotent by
 /// content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct Probe {
     /// The prober's random id.
     pub prober: u64,
@@ -321,12 +359,14 @@ pub struct Probe {
 }
 
 /// The two steps of a prober's round.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum ProbeStep {
     /// Hold a place.
+    #[wire(since = V1)]
     Hold = 0,
     /// Release the place.
+    #[wire(since = V1)]
     Release = 1,
 }
 
@@ -387,30 +427,35 @@ impl Operation {
 }
 
 /// A selection of visits to a venue, across all bookings.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Visits {
     /// All visits on a service day.
+    #[wire(0, since = V2)]
     Day(ServiceDay),
     /// All visits in one slot.
+    #[wire(1, since = V2)]
     Slot(SlotRef),
     /// Visits in slots that the catalogue no longer has, because the day was closed or the opening hours changed.
+    #[wire(2, since = V2)]
     Dropped,
 }
 
 /// How money is paid or refunded at a counter.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Payment {
     /// In cash, into or out of an open cash drawer.
+    #[wire(0, since = V1)]
     Cash {
         /// Id of the drawer.
         drawer: String,
     },
     /// By card, at the counter's terminal.
+    #[wire(1, since = V1)]
     Card,
 }
 
 /// The request of an [`Operation::Hold`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct HoldRequest {
     /// Becomes part of the booking's id.
     pub secret: u64,
@@ -421,7 +466,7 @@ pub struct HoldRequest {
 }
 
 /// What an [`Operation::HoldWith`] or a leg of an order adds to its [`HoldRequest`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub struct HoldExtras {
     /// Items, donations and gift cards.
     pub goods: Vec<GoodRequest>,
@@ -434,7 +479,7 @@ pub struct HoldExtras {
 }
 
 /// A number of tickets of one type (a unit, such as `adult`) in one slot.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LineRequest {
     /// The slot.
     pub slot: SlotRef,
@@ -449,7 +494,7 @@ pub struct LineRequest {
 
 /// All slots of one product on one service day. Applying the plan adds new slots and removes those that it does not
 /// contain, except where places are held or sold.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct SlotPlan {
     /// Revision of the catalogue that the plan was computed from. A plan for another revision is refused as stale.
     pub revision: u64,
@@ -462,7 +507,7 @@ pub struct SlotPlan {
 }
 
 /// One slot as planned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct SlotSpec {
     /// Start of admission.
     pub start: Timestamp,
@@ -478,26 +523,33 @@ pub struct SlotSpec {
 }
 
 /// The change of an [`Operation::ChangeSlot`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub enum SlotChange {
     /// New capacity. A capacity below the number of sold places stops sales and cancels no booking.
+    #[wire(0, since = V1)]
     Capacity(u32),
     /// Closes the slot for sale, or reopens it.
+    #[wire(1, since = V1)]
     Closed(bool),
 }
 
 /// The sales channel.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum Channel {
     /// The web shop.
+    #[wire(since = V1)]
     Web = 0,
     /// A kiosk in the hall.
+    #[wire(since = V1)]
     Kiosk = 1,
     /// The counter; may sell a slot that has begun.
+    #[wire(since = V1)]
     Counter = 2,
     /// A reseller.
+    #[wire(since = V1)]
     Reseller = 3,
     /// By telephone.
+    #[wire(since = V1)]
     Phone = 4,
 }

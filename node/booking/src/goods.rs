@@ -7,7 +7,7 @@
 //! numbers.
 
 use crate::catalogue::GoodKind;
-use crate::codec::wire::{wire_struct, wire_tag};
+use crate::codec::wire::Wire;
 use crate::vouchers::GiftCardCode;
 
 /// The line number of a booking's first good. A booking has at most this many slot lines.
@@ -33,14 +33,8 @@ pub const fn ledger_name(kind: GoodKind) -> &'static str {
     }
 }
 
-wire_tag!(GoodKind {
-    Item,
-    Donation,
-    GiftCard
-});
-
 /// A requested quantity of one good.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct GoodRequest {
     /// Id of the good.
     pub good: String,
@@ -50,10 +44,8 @@ pub struct GoodRequest {
     pub amount: Option<i64>,
 }
 
-wire_struct!(GoodRequest { good, quantity, amount });
-
 /// One goods line of a booking, as returned to clients. Its line number is [`FIRST_LINE`] plus its index.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct GoodView {
     /// Id of the good.
     pub good: String,
@@ -74,15 +66,3 @@ pub struct GoodView {
     /// The code of a gift card that was sold. It is worth money, so lists of bookings leave it out.
     pub gift_card: Option<GiftCardCode>,
 }
-
-wire_struct!(GoodView {
-    good,
-    name,
-    kind,
-    quantity,
-    unit_price,
-    tax,
-    total,
-    cancelled,
-    gift_card
-});

@@ -9,6 +9,7 @@ pub(crate) mod crockford;
 use std::fmt;
 use std::str::FromStr;
 
+use crate::codec::wire::Wire;
 use crate::time::{LocalTime, TimeError, Timestamp, push_offset};
 
 /// Maximum length of the ids that a catalogue contains, such as those of venues and products, in characters.
@@ -58,7 +59,7 @@ pub enum IdError {
 
 /// Number of a venue, assigned by the meta group (the Raft group that stores the shard map) and never reused. The shard
 /// map says which shard holds the venue.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct VenueNo(pub u32);
 
 impl VenueNo {
@@ -70,7 +71,7 @@ impl VenueNo {
 /// A booking: its venue, a sequence number that the venue assigns when the hold is applied (so that the venue's
 /// bookings sort in the order of the Raft log), and 64 random bits from the router, because the id alone authorizes
 /// reading and changing the booking.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct BookingId {
     /// The venue, and with it the shard.
     pub venue: VenueNo,
@@ -82,7 +83,7 @@ pub struct BookingId {
 
 /// A ticket: the booking's venue and sequence number, the ticket's number within the booking, and a secret of its own.
 /// Visitors pass tickets on to friends, so a ticket must not reveal the booking's secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct TicketId {
     /// The venue, and with it the shard.
     pub venue: VenueNo,
@@ -96,7 +97,7 @@ pub struct TicketId {
 
 /// The public name of a slot: `product@local-start-with-offset`, such as `general@2027-01-15T10:00+00:00`. When summer
 /// time ends, an hour of local time occurs twice; the offset says which of the two is meant.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct SlotRef {
     /// Product id within the venue.
     pub product: String,
@@ -108,7 +109,7 @@ pub struct SlotRef {
 
 /// Identifies a command for deduplication: the digest of (principal, operation, `Idempotency-Key`), or a random value
 /// from the router if the caller sent no key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct CommandKey(pub [u8; 16]);
 
 /// Sequence numbers occupy six bytes in ids.

@@ -8,7 +8,7 @@
 use sha2::{Digest, Sha256};
 
 use crate::catalogue::GoodKind;
-use crate::codec::wire::{Writer, wire_struct, wire_tag};
+use crate::codec::wire::{Wire, Writer};
 use crate::command::Channel;
 use crate::ids::VenueNo;
 use crate::inventory::{CommandError, Transaction};
@@ -17,7 +17,7 @@ use crate::state::{Booking, Catalogue, VenueRow};
 use crate::time::Timestamp;
 
 /// An account. Positive amounts are debits. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Wire)]
 #[repr(u8)]
 pub enum Account {
     /// Money owed by buyers, or to them.
@@ -46,21 +46,6 @@ pub enum Account {
     /// Gift cards that the museum has given away, and corrections of their balances.
     Goodwill = 11,
 }
-
-wire_tag!(Account {
-    Takings,
-    Sales,
-    Tax,
-    Cash,
-    Card,
-    CashDifference,
-    Provider,
-    Clearing,
-    Fees,
-    Donations,
-    GiftCards,
-    Goodwill
-});
 
 impl Account {
     /// All accounts.
@@ -100,7 +85,7 @@ impl Account {
 }
 
 /// Why a line was written. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Wire)]
 #[repr(u8)]
 pub enum Reason {
     /// A booking was confirmed.
@@ -122,18 +107,6 @@ pub enum Reason {
     /// Staff issued a gift card without selling it, or corrected its balance.
     GiftCard = 8,
 }
-
-wire_tag!(Reason {
-    Sale,
-    Reversal,
-    Exchange,
-    TourCancelled,
-    DrawerClosed,
-    Payment,
-    Refund,
-    Fee,
-    GiftCard
-});
 
 impl Reason {
     /// All reasons.
@@ -167,7 +140,7 @@ impl Reason {
 }
 
 /// An amount posted to an account.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct Posting {
     /// Index of the item in the journal line, from 0; also 0 if the posting belongs to no item.
     pub item: u16,
@@ -177,10 +150,8 @@ pub struct Posting {
     pub amount: i64,
 }
 
-wire_struct!(Posting { item, account, amount });
-
 /// One line of the journal, as returned to clients and as hashed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LedgerLine {
     /// Number within the venue, from 1.
     pub number: u64,
@@ -202,20 +173,8 @@ pub struct LedgerLine {
     pub hash: [u8; 32],
 }
 
-wire_struct!(LedgerLine {
-    number,
-    at,
-    reason,
-    booking,
-    channel,
-    places,
-    items,
-    postings,
-    hash
-});
-
 /// Units (items of one ticket type) sold, or (with negative amounts) taken back.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LedgerItem {
     /// Product id; for goods, [`crate::goods::ledger_name`].
     pub product: String,
@@ -228,14 +187,6 @@ pub struct LedgerItem {
     /// Tax contained in `total`.
     pub tax: i64,
 }
-
-wire_struct!(LedgerItem {
-    product,
-    unit,
-    quantity,
-    total,
-    tax
-});
 
 /// Prefix of the hashed data.
 const CONTEXT: &[u8] = b"rotunda ledger 1\0";
@@ -255,7 +206,7 @@ pub fn chain(before: &[u8; 32], line: &LedgerLine) -> [u8; 32] {
 }
 
 /// A journal line as stored in a row.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct JournalEntry {
     pub(crate) reason: Reason,
     /// The booking's sequence number.
@@ -269,19 +220,8 @@ pub(crate) struct JournalEntry {
     pub(crate) hash: [u8; 32],
 }
 
-wire_struct!(JournalEntry {
-    reason,
-    booking,
-    at,
-    channel,
-    places,
-    items,
-    postings,
-    hash
-});
-
 /// A [`LedgerItem`] with numbers instead of names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Item {
     pub(crate) product: u16,
     pub(crate) unit: u16,
@@ -289,14 +229,6 @@ pub(crate) struct Item {
     pub(crate) total: i64,
     pub(crate) tax: i64,
 }
-
-wire_struct!(Item {
-    product,
-    unit,
-    quantity,
-    total,
-    tax
-});
 
 impl JournalEntry {
     /// The line as returned to clients.

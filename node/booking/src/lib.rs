@@ -16,6 +16,9 @@
 //! Applying an entry never uses tables that ship with a library (time zones, currencies, Unicode): replicas may run
 //! binaries with different versions of them.
 
+// `#[derive(Wire)]` names this crate in the same way here as in other crates.
+extern crate self as rotunda_booking;
+
 pub mod admission;
 pub mod audit_log;
 pub mod calendar;

@@ -20,7 +20,7 @@ use bytes::Bytes;
 use self::known_slots::KnownSlots;
 use self::slot_views::SlotViews;
 use crate::catalogue::{ProductDefinition, ProductKind, VenueDefinition};
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::inventory::{ChangeCursor, Inventory, NewestState};
 use crate::keys::Key;
@@ -38,7 +38,7 @@ const DAYS_BACK: i32 = 2;
 const DAYS_AHEAD: i32 = queries::MAX_AVAILABILITY_DAYS;
 
 /// The current catalogue, with the same content as [`crate::query::Answer::Venue`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct VenueCatalogue {
     /// Revision of the definition.
     pub revision: u64,
@@ -57,7 +57,7 @@ pub type VenueNews = VenueCatalogue;
 pub type News = ChangeSet;
 
 /// Changes since the previous poll.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct ChangeSet {
     /// The catalogue, if everything is reported again. All earlier change sets are then obsolete.
     pub venue: Option<VenueCatalogue>,
@@ -68,18 +68,6 @@ pub struct ChangeSet {
     /// All slots of these days, in order of product (as in the catalogue) and start.
     pub slots: Vec<SlotView>,
 }
-
-wire_struct!(VenueCatalogue {
-    revision,
-    planned_through,
-    definition
-});
-wire_struct!(ChangeSet {
-    venue,
-    first_day,
-    days,
-    slots
-});
 
 /// The result of polling.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@
 
 use std::ops::ControlFlow;
 
-use crate::codec::wire::{wire_enum, wire_struct};
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::inventory::{AppendedRows, StateHash, Transaction};
 use crate::keys::{self, Key};
@@ -15,76 +15,71 @@ use crate::time::Timestamp;
 /// A change of a booking, slot, ticket, order or subscription. Except in [`Event::SlotChanged`], the first value is the
 /// sequence number of the booking, order or subscription. For a ticket, the second is its number within the booking.
 /// Amounts are in minor units.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) enum Event {
     /// A hold was made.
+    #[wire(0)]
     Held(u64),
+    #[wire(1)]
     Extended(u64),
+    #[wire(2)]
     Confirmed(u64),
+    #[wire(3)]
     Released(u64),
+    #[wire(4)]
     Expired(u64),
+    #[wire(5)]
     Cancelled(u64),
     /// A slot was changed by staff or by a new plan: product number and start.
+    #[wire(6)]
     SlotChanged(u16, Timestamp),
     /// A ticket was admitted.
+    #[wire(7)]
     Admitted(u64, u16),
     /// The visitor left.
+    #[wire(8)]
     Left(u64, u16),
     /// The verdicts on earlier scans changed, because staff annulled one or an offline gate uploaded an earlier one.
+    #[wire(9)]
     AdmissionChanged(u64, u16),
     /// The booking was exchanged for other places.
+    #[wire(10)]
     Rebooked(u64),
     /// Some lines of the booking were cancelled.
+    #[wire(11)]
     PartCancelled(u64),
     /// All legs of the order have tickets: its price.
+    #[wire(20)]
     OrderConfirmed(u64, i64),
     /// Index of the exchange, and the difference in price.
+    #[wire(21)]
     OrderRebooked(u64, u16, i64),
     /// Index of the cancellation, and the amount that will be refunded.
+    #[wire(22)]
     OrderCancelled(u64, u16, i64),
     /// Index of the refund, and its amount.
+    #[wire(23)]
     OrderRefunded(u64, u16, i64),
+    #[wire(24)]
     OrderRefundFailed(u64, u16, i64),
+    #[wire(25)]
     OrderContactChanged(u64),
     /// A visit begins soon: the booking, its order's home and sequence number, its index in the order, and the first
     /// slot's product number and start.
+    #[wire(26)]
     Reminder(u64, VenueNo, u64, u16, u16, Timestamp),
+    #[wire(27)]
     SubscriptionDisabled(u64),
 }
 
-wire_enum!(Event, "event" {
-    0 => Held(seq),
-    1 => Extended(seq),
-    2 => Confirmed(seq),
-    3 => Released(seq),
-    4 => Expired(seq),
-    5 => Cancelled(seq),
-    6 => SlotChanged(product, start),
-    7 => Admitted(seq, ticket),
-    8 => Left(seq, ticket),
-    9 => AdmissionChanged(seq, ticket),
-    10 => Rebooked(seq),
-    11 => PartCancelled(seq),
-    20 => OrderConfirmed(seq, total),
-    21 => OrderRebooked(seq, exchange, difference),
-    22 => OrderCancelled(seq, cancellation, amount),
-    23 => OrderRefunded(seq, refund, amount),
-    24 => OrderRefundFailed(seq, refund, amount),
-    25 => OrderContactChanged(seq),
-    26 => Reminder(seq, home, order, leg, product, start),
-    27 => SubscriptionDisabled(seq),
-});
-
 /// One row of the outbox: the events of a venue in one entry. The row's key contains the number of the first event.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct OutboxRow {
     pub(crate) at: Timestamp,
     /// Log index of the entry.
     pub(crate) index: u64,
     pub(crate) events: Vec<Event>,
 }
-
-wire_struct!(OutboxRow { at, index, events });
 
 /// The events of the current entry, by venue.
 #[derive(Debug, Default)]

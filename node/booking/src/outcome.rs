@@ -4,6 +4,7 @@
 //! far.
 
 use crate::admission::AdmissionView;
+use crate::codec::wire::Wire;
 use crate::command::Channel;
 use crate::goods::GoodView;
 use crate::ids::{BookingId, SlotRef, TicketId};
@@ -14,7 +15,7 @@ use crate::time::Timestamp;
 use crate::vouchers::VoucherOutcome;
 
 /// The reply to one command.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Reply {
     /// Log index of the entry that applied the command; for a replay, of the original entry.
     pub index: u64,
@@ -25,13 +26,16 @@ pub struct Reply {
 }
 
 /// The outcome of a command.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Outcome {
     /// The booking after the command.
+    #[wire(0)]
     Booking(BookingView),
     /// The command was refused and changed nothing.
+    #[wire(1)]
     Refused(Refusal),
     /// The catalogue was imported.
+    #[wire(2)]
     Imported {
         /// Revision of the current definition.
         revision: u64,
@@ -39,6 +43,7 @@ pub enum Outcome {
         changed: bool,
     },
     /// The slots of a day were set.
+    #[wire(3)]
     SlotsSet {
         /// Slots added.
         added: u32,
@@ -48,8 +53,10 @@ pub enum Outcome {
         kept: u32,
     },
     /// The slot after the change.
+    #[wire(4)]
     SlotChanged(SlotView),
     /// Holds were expired, and tours with too few visitors were cancelled.
+    #[wire(5)]
     Expired {
         /// Number of holds that ended, and of bookings that lost a cancelled tour.
         count: u32,
@@ -59,6 +66,7 @@ pub enum Outcome {
         more: bool,
     },
     /// A booking was exchanged for other places.
+    #[wire(6)]
     Rebooked {
         /// The booking with its new lines and tickets.
         booking: BookingView,
@@ -66,8 +74,10 @@ pub enum Outcome {
         difference: i64,
     },
     /// The verdict on a scan.
+    #[wire(7)]
     Admission(AdmissionView),
     /// Offline scans were merged.
+    #[wire(8)]
     Merged {
         /// The current verdict on each uploaded scan, in the order of the upload.
         scans: Vec<AdmissionView>,
@@ -75,10 +85,15 @@ pub enum Outcome {
         conflicts: Vec<AdmissionView>,
     },
     /// The venue's keys after a change.
+    #[wire(9)]
     TicketKeys(Vec<TicketKeyView>),
     /// The cash drawer after a change.
+    #[wire(10)]
+    #[wire(12)]
+    #[wire(with = crate::codec::variants::drawer)]
     Drawer(DrawerView),
     /// Visits were cancelled.
+    #[wire(20)]
     VisitsCancelled {
         /// Confirmed bookings that were cancelled, wholly or in part.
         cancelled: u32,
@@ -90,19 +105,25 @@ pub enum Outcome {
         refunded: i64,
     },
     /// The result of one step of a probe; see [`crate::command::Probe`].
+    #[wire(11)]
     Probed {
         /// Whether the prober holds a place.
         held: bool,
     },
     /// The order after the command.
+    #[wire(30)]
     Order(Box<OrderView>),
     /// The leg after the command.
+    #[wire(31)]
     Leg(Box<LegView>),
     /// The task is not due, because another worker took it over, or nothing is left to do.
+    #[wire(32)]
     NothingDue,
     /// The result of a command about sinks, subscriptions or templates.
+    #[wire(40)]
     Relay(Box<RelayOutcome>),
     /// A gift card, a promo code, or an order's debit of one.
+    #[wire(50)]
     Voucher(Box<VoucherOutcome>),
 }
 
@@ -175,7 +196,7 @@ impl BookingView {
 }
 
 /// One line of a booking, priced.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LineView {
     /// The slot.
     pub slot: SlotRef,
@@ -210,7 +231,7 @@ pub struct TicketView {
 }
 
 /// States of a booking.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum BookingStatus {
     /// Places are taken until `expires_at`.
@@ -228,7 +249,7 @@ pub enum BookingStatus {
 }
 
 /// States of a ticket.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum TicketStatus {
     /// Admits its holder.
@@ -246,7 +267,7 @@ pub enum TicketStatus {
 }
 
 /// A slot, as returned to clients.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct SlotView {
     /// The slot.
     pub slot: SlotRef,
@@ -267,7 +288,7 @@ pub struct SlotView {
 }
 
 /// Sales status of a slot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum SlotStatus {
     /// Places are available.
@@ -315,7 +336,7 @@ impl Refusal {
 }
 
 /// The reason why one line of a request is refused.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LineProblem {
     /// Index into the request's lines, or [`crate::goods::FIRST_LINE`] plus an index into its goods.
     pub line: u16,

@@ -6,6 +6,7 @@ pub use self::event_kind::EventKind;
 use crate::admission::{FootfallView, TicketScans};
 use crate::audit_log::AuditLine;
 use crate::catalogue::VenueDefinition;
+use crate::codec::wire::Wire;
 use crate::command::{Channel, Visits};
 use crate::ids::{BookingId, SlotRef, TicketId, VenueNo};
 use crate::invoices::{DocumentAnswer, DocumentQuery};
@@ -19,20 +20,23 @@ use crate::time::{ServiceDay, Timestamp};
 use crate::vouchers::{VoucherAnswer, VoucherQuery};
 
 /// A query.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Query {
     /// The venue's catalogue.
+    #[wire(0)]
     Venue {
         /// The venue.
         venue: VenueNo,
     },
     /// One booking.
+    #[wire(1)]
     Booking {
         /// The booking.
         booking: BookingId,
     },
     /// The booking with a reference. For staff only, because the answer contains the booking's id, which authorizes
     /// changing it. From cluster version 6 on.
+    #[wire(40)]
     Reference {
         /// The venue.
         venue: VenueNo,
@@ -40,6 +44,7 @@ pub enum Query {
         seq: u32,
     },
     /// Slots with their free places.
+    #[wire(2)]
     Availability {
         /// The venue.
         venue: VenueNo,
@@ -51,16 +56,19 @@ pub enum Query {
         to: ServiceDay,
     },
     /// One ticket, with its signed payload and its scans.
+    #[wire(3)]
     Ticket {
         /// The ticket.
         ticket: TicketId,
     },
     /// The keys that the venue's tickets are signed with.
+    #[wire(4)]
     TicketKeys {
         /// The venue.
         venue: VenueNo,
     },
     /// The data for offline gates: public keys and void tickets, as a signed text.
+    #[wire(5)]
     GateBundle {
         /// The venue.
         venue: VenueNo,
@@ -70,6 +78,7 @@ pub enum Query {
         to: ServiceDay,
     },
     /// Entries and exits, by service day, hour and product.
+    #[wire(6)]
     Footfall {
         /// The venue.
         venue: VenueNo,
@@ -79,6 +88,7 @@ pub enum Query {
         to: ServiceDay,
     },
     /// Lines of the ledger's journal, after a given line.
+    #[wire(7)]
     Ledger {
         /// The venue.
         venue: VenueNo,
@@ -88,6 +98,7 @@ pub enum Query {
         limit: u32,
     },
     /// Sales in a period according to the journal, by product, unit (ticket type) and channel.
+    #[wire(8)]
     Sales {
         /// The venue.
         venue: VenueNo,
@@ -97,6 +108,7 @@ pub enum Query {
         to: Timestamp,
     },
     /// Money at payment providers, by day, according to the journal.
+    #[wire(54)]
     Payments {
         /// The venue.
         venue: VenueNo,
@@ -104,6 +116,7 @@ pub enum Query {
         midnights: Vec<Timestamp>,
     },
     /// Tickets sold and tickets used, by service day and product.
+    #[wire(9)]
     NoShows {
         /// The venue.
         venue: VenueNo,
@@ -113,6 +126,7 @@ pub enum Query {
         to: ServiceDay,
     },
     /// A cash drawer.
+    #[wire(30)]
     Drawer {
         /// The venue.
         venue: VenueNo,
@@ -120,6 +134,7 @@ pub enum Query {
         drawer: String,
     },
     /// Lines of the audit log, after a given line.
+    #[wire(20)]
     Audit {
         /// The venue.
         venue: VenueNo,
@@ -129,6 +144,7 @@ pub enum Query {
         limit: u32,
     },
     /// Held and confirmed bookings with matching visits, in the order in which they were made.
+    #[wire(41)]
     Bookings {
         /// The venue.
         venue: VenueNo,
@@ -140,12 +156,14 @@ pub enum Query {
         limit: u32,
     },
     /// One order.
+    #[wire(50)]
     Order {
         /// The order.
         order: OrderId,
     },
     /// The order with a number. For staff and workers only, because the answer contains the order's id, which
     /// authorizes changing it.
+    #[wire(53)]
     OrderNumber {
         /// The order's home, which is the venue of its first booking.
         venue: VenueNo,
@@ -153,12 +171,14 @@ pub enum Query {
         seq: u64,
     },
     /// The buyer's contact of an order, encrypted. For staff, and for sending e-mail to the buyer.
+    #[wire(51)]
     Contact {
         /// The order.
         order: OrderId,
     },
     /// The contacts of the orders with a reference that have or had tickets. The answer contains the orders' ids, so a
     /// router may reveal one only to a caller who knows its address.
+    #[wire(56)]
     ContactsByReference {
         /// The orders' home.
         venue: VenueNo,
@@ -166,16 +186,19 @@ pub enum Query {
         seq: u32,
     },
     /// One booking, with the signed payloads of its tickets. From cluster version 7 on.
+    #[wire(57)]
     SignedBooking {
         /// The booking.
         booking: BookingId,
     },
     /// One booking, with the number of its changes. From cluster version 7 on.
+    #[wire(58)]
     BookingRevision {
         /// The booking.
         booking: BookingId,
     },
     /// A page of the contacts of the venue's orders.
+    #[wire(55)]
     Contacts {
         /// The venue.
         venue: VenueNo,
@@ -183,6 +206,7 @@ pub enum Query {
         after: u64,
     },
     /// The orders and legs that a worker has to continue, at all venues of the shard that contains this one.
+    #[wire(52)]
     Tasks {
         /// A venue of the shard.
         venue: VenueNo,
@@ -192,6 +216,7 @@ pub enum Query {
         limit: u32,
     },
     /// A query about sinks, subscriptions, templates or events of all kinds. From cluster version 7 on.
+    #[wire(60)]
     Relay {
         /// The venue, or any venue of the shard if the query is about the whole shard.
         venue: VenueNo,
@@ -199,6 +224,7 @@ pub enum Query {
         query: RelayQuery,
     },
     /// A query about gift cards or promo codes. From cluster version 7 on.
+    #[wire(80)]
     Voucher {
         /// The venue that stores them.
         venue: VenueNo,
@@ -206,6 +232,7 @@ pub enum Query {
         query: VoucherQuery,
     },
     /// A query for the pages of counter and manager. From cluster version 7 on.
+    #[wire(65)]
     Staff {
         /// The venue.
         venue: VenueNo,
@@ -213,6 +240,7 @@ pub enum Query {
         query: StaffQuery,
     },
     /// A query about invoices and credit notes. From cluster version 7 on.
+    #[wire(75)]
     Documents {
         /// The venue.
         venue: VenueNo,
@@ -220,6 +248,7 @@ pub enum Query {
         query: DocumentQuery,
     },
     /// Events of the venue's bookings, tickets and slots, after a given position.
+    #[wire(10)]
     Events {
         /// The venue.
         venue: VenueNo,
@@ -286,7 +315,7 @@ pub const MAX_BOOKINGS: u32 = 256;
 
 /// A position in a venue's events. Events are numbered from 1, and those of one log entry share a row. With the number
 /// of the row and that of the next event, a reader continues without scanning earlier rows.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Wire)]
 pub struct EventPosition {
     /// Identifies the row that contains the last event that the reader has, by the number of the row's first event; 0
     /// if the reader has no event yet.
@@ -315,9 +344,10 @@ impl EventPosition {
 }
 
 /// The result of a query.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Answer {
     /// The current catalogue.
+    #[wire(0)]
     Venue {
         /// Digest of the definition.
         revision: u64,
@@ -327,8 +357,10 @@ pub enum Answer {
         definition: Box<VenueDefinition>,
     },
     /// The booking in its current state.
+    #[wire(1)]
     Booking(BookingView),
     /// The slots, in order of product and start.
+    #[wire(2)]
     Availability {
         /// Log time of the state.
         time: Timestamp,
@@ -336,12 +368,16 @@ pub enum Answer {
         slots: Vec<SlotView>,
     },
     /// The venue, booking, product, ticket or drawer does not exist, or the venue has no key to sign a gate bundle.
+    #[wire(3)]
     NotFound,
     /// The ticket and its scans.
+    #[wire(4)]
     Ticket(Box<TicketScans>),
     /// The venue's keys, oldest first.
+    #[wire(5)]
     TicketKeys(Vec<TicketKeyView>),
     /// The text (see [`crate::ticket_key`]), signed with the newest key.
+    #[wire(6)]
     GateBundle {
         /// The signed text.
         text: String,
@@ -351,6 +387,7 @@ pub enum Answer {
         signature: [u8; 64],
     },
     /// Entries and exits, in order of day, hour and product.
+    #[wire(7)]
     Footfall {
         /// Log time of the state.
         time: Timestamp,
@@ -360,6 +397,7 @@ pub enum Answer {
         rows: Vec<FootfallView>,
     },
     /// Lines of the journal, in order of number.
+    #[wire(8)]
     Ledger {
         /// Currency, as an ISO 4217 code.
         currency: String,
@@ -373,6 +411,7 @@ pub enum Answer {
         time: Timestamp,
     },
     /// Net sales, in order of product, unit and channel.
+    #[wire(9)]
     Sales {
         /// Currency, as an ISO 4217 code.
         currency: String,
@@ -382,6 +421,7 @@ pub enum Answer {
         time: Timestamp,
     },
     /// Money at payment providers, one element for each day.
+    #[wire(53)]
     Payments {
         /// Currency, as an ISO 4217 code.
         currency: String,
@@ -391,6 +431,7 @@ pub enum Answer {
         time: Timestamp,
     },
     /// Tickets sold and used, in order of day and product.
+    #[wire(30)]
     NoShows {
         /// The rows.
         rows: Vec<NoShowRow>,
@@ -398,8 +439,12 @@ pub enum Answer {
         time: Timestamp,
     },
     /// The drawer's current state, or its state when it was last closed.
+    #[wire(31)]
+    #[wire(32)]
+    #[wire(with = crate::codec::variants::drawer)]
     Drawer(DrawerView),
     /// Lines of the audit log, in order of number.
+    #[wire(20)]
     Audit {
         /// The lines.
         lines: Vec<AuditLine>,
@@ -409,6 +454,7 @@ pub enum Answer {
         time: Timestamp,
     },
     /// Bookings, in the order in which they were made.
+    #[wire(40)]
     Bookings {
         /// The bookings.
         bookings: Vec<BookedVisits>,
@@ -419,14 +465,19 @@ pub enum Answer {
         time: Timestamp,
     },
     /// The order in its current state.
+    #[wire(50)]
     Order(Box<OrderView>),
     /// The buyer's contact; `None` if the order has none, or if it was erased.
+    #[wire(51)]
     Contact(Option<Contact>),
     /// Contacts with the sequence numbers of their orders, ascending. Fewer than [`MAX_CONTACTS`] on the last page.
+    #[wire(54)]
     Contacts(Vec<(u64, Contact)>),
     /// Orders with their contacts, newest first. References repeat after two years, so there can be several.
+    #[wire(55)]
     ContactsByReference(Vec<(OrderId, Contact)>),
     /// A booking in its current state, with the QR codes of its tickets.
+    #[wire(56)]
     SignedBooking {
         /// The booking.
         booking: BookingView,
@@ -434,6 +485,7 @@ pub enum Answer {
         payloads: Vec<Option<Vec<u8>>>,
     },
     /// A booking without its scans.
+    #[wire(57)]
     BookingRevision {
         /// The booking.
         booking: BookingView,
@@ -441,12 +493,16 @@ pub enum Answer {
         revision: u32,
     },
     /// What is due, by venue and time.
+    #[wire(52)]
     Tasks(Vec<DueTask>),
     /// The answer to [`Query::Relay`].
+    #[wire(60)]
     Relay(Box<RelayAnswer>),
     /// The answer to [`Query::Voucher`].
+    #[wire(80)]
     Voucher(Box<VoucherAnswer>),
     /// The answer to [`Query::Staff`].
+    #[wire(65)]
     Staff {
         /// Log time of the state.
         time: Timestamp,
@@ -454,8 +510,10 @@ pub enum Answer {
         answer: Box<StaffAnswer>,
     },
     /// The answer to [`Query::Documents`].
+    #[wire(75)]
     Documents(Box<DocumentAnswer>),
     /// Events, in order of number.
+    #[wire(10)]
     Events {
         /// The events.
         events: Vec<EventView>,
@@ -469,7 +527,7 @@ pub enum Answer {
 }
 
 /// A booking with the lines that match a query for visits.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct BookedVisits {
     /// The whole booking, without tickets.
     pub booking: BookingView,
@@ -478,7 +536,7 @@ pub struct BookedVisits {
 }
 
 /// A line in [`BookedVisits`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct BookedLine {
     /// Index of the line in the booking.
     pub line: u16,
@@ -487,7 +545,7 @@ pub struct BookedLine {
 }
 
 /// An event. It names the booking by its reference, which identifies a booking but does not authorize changing it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct EventView {
     /// Number within the venue, from 1.
     pub number: u64,
@@ -508,7 +566,7 @@ pub struct EventView {
 }
 
 /// Net sales of one unit (ticket type) through one channel: sold less cancelled.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct SalesRow {
     /// Product id.
     pub product: String,
@@ -526,7 +584,7 @@ pub struct SalesRow {
 
 /// What payment providers received and returned on one day, for the orders whose first booking is at the venue. Amounts
 /// are in minor units and, except for `owed_by_venues`, never negative.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub struct DayOfPayments {
     /// Number of payments.
     pub payments: u64,
@@ -553,7 +611,7 @@ impl DayOfPayments {
 }
 
 /// How many tickets of a product were sold and used on a service day.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct NoShowRow {
     /// Service day.
     pub day: ServiceDay,

@@ -7,6 +7,8 @@
 //! This module has only types. `commands::relay` and `queries::relay` have the rules, and the crate `router/relay/outbox`
 //! uses them. All of this exists from cluster version 7 on.
 
+use crate::codec::wire::Wire;
+
 mod command;
 mod progress;
 mod query;
@@ -31,7 +33,7 @@ pub const MAX_TEMPLATES: usize = 48;
 
 /// A venue's own version of a mail. The booking rules only store it; routers validate it, and relays render it. A part
 /// that is `None` is taken from a more general template, or from the built-in one.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub struct MailTemplate {
     /// The kind of mail and the language, such as `confirmation/de`. `all` stands for all kinds or languages.
     pub name: String,

@@ -3,6 +3,7 @@
 //!
 //! A query that reads bookings or journal lines examines a limited number of them, and says where to continue.
 
+use crate::codec::wire::Wire;
 use crate::command::{Channel, Visits};
 use crate::ids::VenueNo;
 use crate::ledger::Account;
@@ -17,9 +18,10 @@ pub const MAX_PERIODS: usize = 400;
 pub const MAX_DRAWERS: usize = 200;
 
 /// A query of staff about one venue.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum StaffQuery {
     /// The slots of all products, including booked slots of products that the catalogue no longer has.
+    #[wire(0)]
     Slots {
         /// First service day.
         from: ServiceDay,
@@ -29,6 +31,7 @@ pub enum StaffQuery {
         only_booked: bool,
     },
     /// Sales and payments according to the journal.
+    #[wire(1)]
     Takings {
         /// Start of each period, and the end of the last one, ascending, in log time.
         bounds: Vec<Timestamp>,
@@ -36,6 +39,7 @@ pub enum StaffQuery {
         after: u64,
     },
     /// Sums over the bookings of some slots, newest bookings first.
+    #[wire(2)]
     Booked {
         /// Product ids, each with the starts of its slots.
         slots: Vec<(String, Vec<Timestamp>)>,
@@ -45,6 +49,7 @@ pub enum StaffQuery {
         resume: Option<BookedPosition>,
     },
     /// Held, confirmed and cancelled bookings, newest first.
+    #[wire(3)]
     Search {
         /// What the bookings must match.
         filter: BookingFilter,
@@ -54,16 +59,18 @@ pub enum StaffQuery {
         limit: u32,
     },
     /// The bookings with these sequence numbers, in this order.
+    #[wire(4)]
     Bookings {
         /// At most [`crate::query::MAX_BOOKINGS`] numbers.
         seqs: Vec<u64>,
     },
     /// The cash drawers: open ones first, then by the time of their opening, latest first.
+    #[wire(5)]
     Drawers,
 }
 
 /// Conditions for [`StaffQuery::Search`], all of which must hold.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub struct BookingFilter {
     /// The booking has one of these visits.
     pub visits: Option<Visits>,
@@ -76,7 +83,7 @@ pub struct BookingFilter {
 }
 
 /// Where [`StaffQuery::Booked`] continues.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct BookedPosition {
     /// Only bookings with a lower sequence number are left.
     pub before: u64,
@@ -85,11 +92,13 @@ pub struct BookedPosition {
 }
 
 /// The result of a [`StaffQuery`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum StaffAnswer {
     /// Slots, in order of start and product.
+    #[wire(0)]
     Slots(Vec<StaffSlot>),
     /// Takings.
+    #[wire(1)]
     Takings {
         /// One element for each period.
         periods: Vec<Takings>,
@@ -99,6 +108,7 @@ pub enum StaffAnswer {
         more: bool,
     },
     /// Sums over bookings.
+    #[wire(2)]
     Booked {
         /// The sums over the bookings that this query examined.
         booked: Booked,
@@ -106,6 +116,7 @@ pub enum StaffAnswer {
         next: Option<BookedPosition>,
     },
     /// Bookings.
+    #[wire(3)]
     Bookings {
         /// The bookings.
         bookings: Vec<FoundBooking>,
@@ -113,11 +124,13 @@ pub enum StaffAnswer {
         next: Option<u64>,
     },
     /// At most [`MAX_DRAWERS`] drawers.
+    #[wire(4)]
+    #[wire(with = crate::codec::variants::drawers)]
     Drawers(Vec<DrawerView>),
 }
 
 /// A slot with the settings behind its status and capacity.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct StaffSlot {
     /// The slot.
     pub view: SlotView,
@@ -132,7 +145,7 @@ pub struct StaffSlot {
 }
 
 /// The sales and payments of a period. Amounts are in minor units, tax included.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub struct Takings {
     /// Sales by channel, in order of channel.
     pub channels: Vec<(Channel, Sold)>,
@@ -143,7 +156,7 @@ pub struct Takings {
 }
 
 /// Sales through one channel.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub struct Sold {
     /// Places sold, less those taken back.
     pub places: i64,
@@ -192,7 +205,7 @@ impl Takings {
 }
 
 /// Who has booked some slots. Only the lines in these slots count.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub struct Booked {
     /// Confirmed bookings of which no visitor was admitted.
     pub total: Buyers,
@@ -213,7 +226,7 @@ pub struct Booked {
 }
 
 /// Sums over confirmed bookings.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub struct Buyers {
     /// Number of bookings.
     pub bookings: u64,
@@ -266,7 +279,7 @@ pub(crate) fn sum_of<K: Ord, V: Default>(sums: &mut Vec<(K, V)>, key: K) -> &mut
 }
 
 /// A booking with what a cashier needs to refund it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct FoundBooking {
     /// The booking, without tickets.
     pub booking: BookingView,
@@ -281,14 +294,18 @@ pub struct FoundBooking {
 }
 
 /// How a booking was paid.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum PaidBy {
     /// In cash, into this drawer. The first release did not record the drawer.
+    #[wire(0)]
     Cash(Option<String>),
     /// At a counter's card terminal.
+    #[wire(1)]
     Card,
     /// With its order.
+    #[wire(2)]
     Order,
     /// The booking is free, is paid by a bill, or was paid outside of this system.
+    #[wire(3)]
     Nothing,
 }

@@ -18,6 +18,7 @@
 use ed25519_dalek::{Signature, Signer, SigningKey, Verifier, VerifyingKey};
 use sha2::{Digest, Sha256};
 
+use crate::codec::wire::Wire;
 use crate::ids::{TicketId, big_endian, crockford};
 use crate::outcome::TicketView;
 use crate::time::{MINUTE, Timestamp};
@@ -47,7 +48,7 @@ pub const PAYLOAD: usize = SIGNED + Signature::BYTE_SIZE;
 pub const CODE: usize = PREFIX.len() + crockford::text_len(PAYLOAD);
 
 /// A key, as returned to clients: only the public half.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct TicketKeyView {
     /// Number within the venue, from 1.
     pub key: u16,

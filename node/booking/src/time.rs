@@ -8,6 +8,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::codec::wire::Wire;
+
 /// Milliseconds in a second.
 const SECOND: i64 = 1_000;
 /// Milliseconds in a minute.
@@ -20,12 +22,12 @@ pub(crate) const DAY: i64 = 24 * HOUR;
 const OFFSET_LIMIT: i16 = 24 * 60;
 
 /// Milliseconds since 1970-01-01T00:00Z.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Timestamp(pub i64);
 
 /// Service day: days since 1970-01-01 in the venue's calendar. A slot after midnight belongs to the day on which the
 /// venue opened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct ServiceDay(pub i32);
 
 /// Why a text is not a valid time or date.

@@ -1,9 +1,10 @@
 //! What a venue sells without a slot: items, donations and gift cards.
 
 use super::Texts;
+use crate::codec::wire::Wire;
 
 /// What kind of thing a good is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum GoodKind {
     /// A thing or service with a fixed price, such as a catalogue or an audio guide.

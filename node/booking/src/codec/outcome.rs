@@ -1,81 +1,17 @@
-//! The layouts of outcomes. They are stored, so they must not change: new data gets a new variant number, as cash
-//! drawers with refunds did (`write_drawer`).
+//! The irregular layouts within outcomes. They are stored, so they must not change: new data gets a new variant number,
+//! as cash drawers with refunds did (`variants::drawer`).
 
-use crate::admission::{AdmissionView, Admits, FirstAdmission, Verdict};
 use crate::codec::CodecError;
-use crate::codec::wire::{Reader, Wire, Writer, wire_enum, wire_struct, wire_tag};
+use crate::codec::wire::{Layout, Reader, Wire, Writer};
 use crate::ids::BookingId;
 use crate::ids::TicketId;
-use crate::outcome::{
-    BookingStatus, BookingView, DrawerView, LineProblem, LineView, Outcome, Refusal, RefusalCode, Reply, SlotStatus,
-    SlotView, TicketStatus, TicketView,
-};
-use crate::ticket_key::TicketKeyView;
+use crate::outcome::{BookingView, DrawerView, LineView, Refusal, RefusalCode, TicketView};
 
-wire_tag!(BookingStatus {
-    Held,
-    Confirmed,
-    Expired,
-    Released,
-    Cancelled,
-    Redeemed
-});
-wire_tag!(TicketStatus {
-    Valid,
-    Void,
-    Inside,
-    Outside,
-    Used,
-    NoShow
-});
-wire_tag!(Verdict {
-    Accepted,
-    Duplicate,
-    WrongVenue,
-    WrongDay,
-    OutsideWindow,
-    Void,
-    Unknown,
-    Annulled,
-    NotInside,
-    BuildingFull,
-    LetIn,
-    Waived
-});
-wire_struct!(AdmissionView {
-    ticket,
-    gate,
-    device,
-    device_seq,
-    direction,
-    at,
-    verdict,
-    first,
-    admits,
-    offset_minutes
-});
-wire_struct!(FirstAdmission {
-    at,
-    gate,
-    device,
-    device_seq
-});
-wire_struct!(Admits {
-    unit,
-    slot,
-    serial,
-    id_required
-});
-wire_struct!(TicketKeyView {
-    key,
-    public,
-    created_at,
-    retired_at
-});
-
-/// A cash drawer without `given_back` (refunds). `write_drawer` appends that amount if it is not zero, because the
+/// A cash drawer without `given_back` (refunds). `variants::drawer` appends that amount if it is not zero, because the
 /// first release stored drawers without it.
 impl Wire for DrawerView {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("DrawerView");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.drawer);
         writer.put(&self.currency);
@@ -100,36 +36,11 @@ impl Wire for DrawerView {
         })
     }
 }
-wire_tag!(SlotStatus {
-    Available,
-    Limited,
-    SoldOut,
-    Closed,
-    NotOnSale
-});
-wire_struct!(LineView {
-    slot,
-    unit,
-    quantity,
-    unit_price,
-    tax,
-    total,
-    cancelled
-});
-wire_struct!(SlotView {
-    slot,
-    end,
-    day,
-    status,
-    capacity,
-    held,
-    confirmed,
-    vacancies
-});
-wire_struct!(LineProblem { line, left, detail });
 
 /// Only the code `price_changed` is followed by a total, so other refusals keep their layout.
 impl Wire for Refusal {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("Refusal");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.code);
         writer.put(&self.detail);
@@ -149,13 +60,9 @@ impl Wire for Refusal {
     }
 }
 
-wire_struct!(Reply {
-    index,
-    replayed,
-    outcome
-});
-
 impl Wire for RefusalCode {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("RefusalCode");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&(*self as u8));
     }
@@ -196,6 +103,8 @@ fn write_ticket(writer: &mut Writer, ticket: &TicketView, id: &BookingId, lines:
 /// A ticket that is written without its booking: first the booking's id without the secret, then the ticket as
 /// `write_ticket` writes it for a booking without lines.
 impl Wire for TicketView {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("TicketView");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&BookingId {
             venue: self.id.venue,
@@ -249,6 +158,8 @@ fn read_ticket(reader: &mut Reader<'_>, id: &BookingId, lines: &[LineView]) -> R
 const HAS_GOODS: u8 = 128;
 
 impl Wire for BookingView {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("BookingView");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.id);
         writer.put(&self.reference);
@@ -311,56 +222,5 @@ impl Wire for BookingView {
     }
 }
 
-/// Writes a drawer. Outcomes and answers have two numbers for it: `plain`, or `refunded` if the refunded amount
-/// follows.
-pub(super) fn write_drawer(writer: &mut Writer, view: &DrawerView, plain: u8, refunded: u8) {
-    if view.given_back == 0 {
-        writer.put(&plain);
-        writer.put(view);
-    } else {
-        writer.put(&refunded);
-        writer.put(view);
-        writer.put(&view.given_back);
-    }
-}
-
-/// Reads a drawer that is followed by the refunded amount.
-pub(super) fn read_refunded_drawer(reader: &mut Reader<'_>) -> Result<DrawerView, CodecError> {
-    let view: DrawerView = reader.take()?;
-    Ok(DrawerView {
-        given_back: reader.take()?,
-        ..view
-    })
-}
-
-/// The number of [`Outcome::Booking`].
+/// The number of [`crate::outcome::Outcome::Booking`].
 pub(crate) const OUTCOME_BOOKING: u8 = 0;
-
-wire_enum!(
-    Outcome, "outcome" {
-        OUTCOME_BOOKING => Booking(view),
-        1 => Refused(refusal),
-        2 => Imported { revision, changed },
-        3 => SlotsSet { added, removed, kept },
-        4 => SlotChanged(view),
-        5 => Expired { count, more },
-        6 => Rebooked { booking, difference },
-        7 => Admission(view),
-        8 => Merged { scans, conflicts },
-        9 => TicketKeys(keys),
-        11 => Probed { held },
-        20 => VisitsCancelled { cancelled, released, admitted, refunded },
-        30 => Order(view),
-        31 => Leg(view),
-        32 => NothingDue,
-        40 => Relay(outcome),
-        50 => Voucher(outcome),
-    }
-    write(writer) {
-        Self::Drawer(view) => write_drawer(writer, view, 10, 12),
-    }
-    read(reader) {
-        10 => Self::Drawer(reader.take()?),
-        12 => Self::Drawer(read_refunded_drawer(reader)?),
-    }
-);

@@ -1,12 +1,16 @@
-//! The basic encodings: integers, text, options and lists.
+//! The trait [`trait@Wire`] with its [derive](macro@Wire), and the basic encodings: integers, text, options and lists.
+//! They are public for the crate that stores rows; a client needs only the functions of [`crate::codec`].
 //!
 //! Everything is big-endian and has a fixed width, except lengths: they take one byte up to 254, and five bytes from
 //! 255 on (the byte 255 and a `u32`). [`Reader`] validates all input and compares a length with the remaining bytes
 //! before allocating.
 
+pub use rotunda_booking_derive::Wire;
 use smallvec::{Array, SmallVec};
 
+pub use super::layout::{Layout, Variant};
 use crate::codec::CodecError;
+use crate::command::Rules;
 
 /// Lengths of at least this value are written as this byte and a `u32`.
 const LONG_LENGTH: u8 = 255;
@@ -16,45 +20,52 @@ const MAX_PREALLOCATED: usize = 64;
 
 /// Collects encoded bytes.
 #[derive(Debug)]
-pub(crate) struct Writer {
+pub struct Writer {
     bytes: Vec<u8>,
 }
 
 impl Writer {
     /// Creates a writer whose first byte is the version byte.
-    pub(crate) fn versioned(version: u8, capacity: usize) -> Self {
+    #[inline]
+    pub fn versioned(version: u8, capacity: usize) -> Self {
         let mut bytes = Vec::with_capacity(capacity);
         bytes.push(version);
         Self { bytes }
     }
 
     /// A writer that appends to existing bytes.
-    pub(crate) fn append_to(bytes: Vec<u8>) -> Self {
+    #[inline]
+    pub fn append_to(bytes: Vec<u8>) -> Self {
         Self { bytes }
     }
 
     /// Number of bytes so far.
-    pub(crate) fn position(&self) -> usize {
+    #[inline]
+    pub fn position(&self) -> usize {
         self.bytes.len()
     }
 
     /// Overwrites the bytes at `position`.
-    pub(crate) fn patch(&mut self, position: usize, bytes: &[u8]) {
+    #[inline]
+    pub fn patch(&mut self, position: usize, bytes: &[u8]) {
         self.bytes[position..position + bytes.len()].copy_from_slice(bytes);
     }
 
     /// Returns the bytes.
-    pub(crate) fn finish(self) -> Vec<u8> {
+    #[inline]
+    pub fn finish(self) -> Vec<u8> {
         self.bytes
     }
 
     /// Appends bytes without a length.
-    pub(crate) fn raw(&mut self, bytes: &[u8]) {
+    #[inline]
+    pub fn raw(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }
 
     /// Appends the length of a list or text. Nothing in the domain reaches 2^32 elements; a larger length is clamped.
-    pub(crate) fn length(&mut self, length: usize) {
+    #[inline]
+    pub fn length(&mut self, length: usize) {
         match u8::try_from(length) {
             Ok(short) if short != LONG_LENGTH => self.bytes.push(short),
             _ => {
@@ -65,30 +76,37 @@ impl Writer {
     }
 
     /// Writes a text.
-    pub(crate) fn text(&mut self, text: &str) {
+    #[inline]
+    pub fn text(&mut self, text: &str) {
         self.length(text.len());
         self.raw(text.as_bytes());
     }
 
     /// Writes a value in the layout of its type.
-    pub(crate) fn put<T: Wire + ?Sized>(&mut self, value: &T) {
+    pub fn put<T: Wire + ?Sized>(&mut self, value: &T) {
         value.write(self);
     }
 }
 
 /// The remaining input.
-#[derive(Clone)]
-pub(crate) struct Reader<'a> {
+#[derive(Clone, Debug)]
+pub struct Reader<'a> {
     rest: &'a [u8],
     version: u8,
+    rules: Rules,
 }
 
 impl<'a> Reader<'a> {
     /// Starts reading `bytes`, whose first byte must be `version`.
-    pub(crate) fn versioned(version: u8, bytes: &'a [u8]) -> Result<Self, CodecError> {
+    #[inline]
+    pub fn versioned(version: u8, bytes: &'a [u8]) -> Result<Self, CodecError> {
         match bytes.split_first() {
             None => Err(CodecError::Truncated),
-            Some((found, rest)) if *found == version => Ok(Self { rest, version }),
+            Some((found, rest)) if *found == version => Ok(Self {
+                rest,
+                version,
+                rules: Rules::V1,
+            }),
             Some((found, _)) => Err(CodecError::Version {
                 found: *found,
                 known: version,
@@ -97,31 +115,47 @@ impl<'a> Reader<'a> {
     }
 
     /// The version byte of the input.
-    pub(crate) fn version(&self) -> u8 {
+    #[inline]
+    pub fn version(&self) -> u8 {
         self.version
     }
 
+    /// Records that the value being read needs at least these rules.
+    #[inline]
+    pub fn needs(&mut self, rules: Rules) {
+        self.rules = self.rules.max(rules);
+    }
+
+    /// The oldest rules that support everything that was read or skipped so far.
+    #[inline]
+    pub fn rules(&self) -> Rules {
+        self.rules
+    }
+
     /// Number of remaining bytes.
-    pub(crate) fn remaining(&self) -> usize {
+    #[inline]
+    pub fn remaining(&self) -> usize {
         self.rest.len()
     }
 
     /// Reads the next `count` bytes.
-    pub(crate) fn raw(&mut self, count: usize) -> Result<&'a [u8], CodecError> {
+    #[inline]
+    pub fn raw(&mut self, count: usize) -> Result<&'a [u8], CodecError> {
         let (taken, rest) = self.rest.split_at_checked(count).ok_or(CodecError::Truncated)?;
         self.rest = rest;
         Ok(taken)
     }
 
     /// Reads the next `N` bytes.
-    pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], CodecError> {
+    pub fn array<const N: usize>(&mut self) -> Result<[u8; N], CodecError> {
         let (taken, rest) = self.rest.split_first_chunk::<N>().ok_or(CodecError::Truncated)?;
         self.rest = rest;
         Ok(*taken)
     }
 
     /// Reads a length. It never exceeds the number of remaining bytes, because each element takes at least one.
-    pub(crate) fn length(&mut self) -> Result<usize, CodecError> {
+    #[inline]
+    pub fn length(&mut self) -> Result<usize, CodecError> {
         let [first] = self.array::<1>()?;
         let length = if first == LONG_LENGTH {
             usize::try_from(u32::from_be_bytes(self.array()?)).map_err(|_| CodecError::Truncated)?
@@ -136,18 +170,20 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a text.
-    pub(crate) fn text(&mut self) -> Result<&'a str, CodecError> {
+    #[inline]
+    pub fn text(&mut self) -> Result<&'a str, CodecError> {
         let length = self.length()?;
         std::str::from_utf8(self.raw(length)?).map_err(|_| CodecError::Value { what: "text" })
     }
 
     /// Reads a value in the layout of its type.
-    pub(crate) fn take<T: Wire>(&mut self) -> Result<T, CodecError> {
+    pub fn take<T: Wire>(&mut self) -> Result<T, CodecError> {
         T::read(self)
     }
 
     /// Checks that nothing remains.
-    pub(crate) fn end(self) -> Result<(), CodecError> {
+    #[inline]
+    pub fn end(self) -> Result<(), CodecError> {
         if self.rest.is_empty() {
             Ok(())
         } else {
@@ -157,7 +193,10 @@ impl<'a> Reader<'a> {
 }
 
 /// A type with a binary layout. Every value takes at least one byte (see [`Reader::length`]).
-pub(crate) trait Wire {
+pub trait Wire {
+    /// The shape of the bytes.
+    const LAYOUT: &'static Layout;
+
     /// Encodes the value.
     fn write(&self, writer: &mut Writer);
     /// Decodes a value.
@@ -165,7 +204,7 @@ pub(crate) trait Wire {
     where
         Self: Sized;
     /// Skips a value, failing exactly where [`Wire::read`] fails. Texts and lists are skipped without allocating,
-    /// except within options, boxes and most enums, which are decoded.
+    /// except within options, boxes, handwritten layouts and enums without versions, which are decoded.
     fn skip(reader: &mut Reader<'_>) -> Result<(), CodecError>
     where
         Self: Sized,
@@ -178,17 +217,16 @@ pub(crate) trait Wire {
     }
 }
 
-/// Skips a field. The closure only determines the field's type.
-pub(crate) fn skip_field<T, F: Wire>(_: impl Fn(&T) -> &F, reader: &mut Reader<'_>) -> Result<(), CodecError> {
-    F::skip(reader)
-}
-
 macro_rules! wire_integers {
     ($($type:ty),*) => { $(
         impl Wire for $type {
+            const LAYOUT: &'static Layout = &Layout::Integer(size_of::<$type>());
+
+            #[inline]
             fn write(&self, writer: &mut Writer) {
                 writer.raw(&self.to_be_bytes());
             }
+            #[inline]
             fn read(reader: &mut Reader<'_>) -> Result<Self, CodecError> {
                 Ok(<$type>::from_be_bytes(reader.array()?))
             }
@@ -199,9 +237,13 @@ macro_rules! wire_integers {
 wire_integers!(u8, u16, u32, u64, u128, i16, i32, i64);
 
 impl Wire for bool {
+    const LAYOUT: &'static Layout = &Layout::Flag;
+
+    #[inline]
     fn write(&self, writer: &mut Writer) {
         writer.put(&u8::from(*self));
     }
+    #[inline]
     fn read(reader: &mut Reader<'_>) -> Result<Self, CodecError> {
         match reader.take::<u8>()? {
             0 => Ok(false),
@@ -212,18 +254,25 @@ impl Wire for bool {
 }
 
 impl Wire for String {
+    const LAYOUT: &'static Layout = &Layout::Text;
+
+    #[inline]
     fn write(&self, writer: &mut Writer) {
         writer.text(self);
     }
+    #[inline]
     fn read(reader: &mut Reader<'_>) -> Result<Self, CodecError> {
         reader.text().map(str::to_owned)
     }
+    #[inline]
     fn skip(reader: &mut Reader<'_>) -> Result<(), CodecError> {
         reader.text().map(drop)
     }
 }
 
 impl<T: Wire> Wire for Option<T> {
+    const LAYOUT: &'static Layout = &Layout::Optional(T::LAYOUT);
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.is_some());
         if let Some(value) = self {
@@ -240,6 +289,8 @@ impl<T: Wire> Wire for Option<T> {
 }
 
 impl<T: Wire> Wire for Vec<T> {
+    const LAYOUT: &'static Layout = &Layout::List(T::LAYOUT);
+
     fn write(&self, writer: &mut Writer) {
         writer.length(self.len());
         for element in self {
@@ -261,6 +312,8 @@ impl<T: Wire> Wire for Vec<T> {
 
 /// The layout is that of a [`Vec`].
 impl<A: Array<Item: Wire>> Wire for SmallVec<A> {
+    const LAYOUT: &'static Layout = &Layout::List(A::Item::LAYOUT);
+
     fn write(&self, writer: &mut Writer) {
         writer.length(self.len());
         for element in self {
@@ -281,6 +334,8 @@ impl<A: Array<Item: Wire>> Wire for SmallVec<A> {
 }
 
 impl<T: Wire> Wire for Box<T> {
+    const LAYOUT: &'static Layout = T::LAYOUT;
+
     fn write(&self, writer: &mut Writer) {
         writer.put(self.as_ref());
     }
@@ -290,6 +345,8 @@ impl<T: Wire> Wire for Box<T> {
 }
 
 impl<A: Wire, B: Wire> Wire for (A, B) {
+    const LAYOUT: &'static Layout = &Layout::Fields(&[A::LAYOUT, B::LAYOUT]);
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.0);
         writer.put(&self.1);
@@ -300,6 +357,8 @@ impl<A: Wire, B: Wire> Wire for (A, B) {
 }
 
 impl<T: Wire + Copy + Default, const N: usize> Wire for [T; N] {
+    const LAYOUT: &'static Layout = &Layout::Array(N, T::LAYOUT);
+
     fn write(&self, writer: &mut Writer) {
         for element in self {
             writer.put(element);
@@ -313,99 +372,3 @@ impl<T: Wire + Copy + Default, const N: usize> Wire for [T; N] {
         Ok(elements)
     }
 }
-
-/// A struct is encoded as its fields, in the order given here. The compiler checks that none is missing.
-macro_rules! wire_struct {
-    ($type:ident { $($field:ident),* $(,)? }) => {
-        impl $crate::codec::wire::Wire for $type {
-            fn write(&self, writer: &mut $crate::codec::wire::Writer) {
-                let $type { $($field),* } = self;
-                $( writer.put($field); )*
-            }
-            fn read(reader: &mut $crate::codec::wire::Reader<'_>) -> Result<Self, $crate::codec::CodecError> {
-                Ok($type { $($field: reader.take()?),* })
-            }
-            fn skip(reader: &mut $crate::codec::wire::Reader<'_>) -> Result<(), $crate::codec::CodecError> {
-                $( $crate::codec::wire::skip_field(|value: &$type| &value.$field, reader)?; )*
-                Ok(())
-            }
-        }
-    };
-}
-
-/// A tuple struct with one field has the layout of that field.
-macro_rules! wire_newtype {
-    ($($type:ident),* $(,)?) => { $(
-        impl $crate::codec::wire::Wire for $type {
-            fn write(&self, writer: &mut $crate::codec::wire::Writer) {
-                writer.put(&self.0);
-            }
-            fn read(reader: &mut $crate::codec::wire::Reader<'_>) -> Result<Self, $crate::codec::CodecError> {
-                Ok($type(reader.take()?))
-            }
-        }
-    )* };
-}
-
-/// An enum without fields is encoded as its number in one byte.
-macro_rules! wire_tag {
-    ($type:ident { $($variant:ident),* $(,)? }) => {
-        impl $crate::codec::wire::Wire for $type {
-            fn write(&self, writer: &mut $crate::codec::wire::Writer) {
-                writer.put(&(*self as u8));
-            }
-            fn read(reader: &mut $crate::codec::wire::Reader<'_>) -> Result<Self, $crate::codec::CodecError> {
-                let number = reader.take::<u8>()?;
-                $( if number == $type::$variant as u8 { return Ok($type::$variant); } )*
-                Err($crate::codec::CodecError::Value { what: stringify!($type) })
-            }
-        }
-    };
-}
-
-/// An enum is encoded as the number of its variant in one byte, followed by the variant's fields in the order given
-/// here.
-///
-/// Variants with another layout have hand-written arms: `write` and `read` contain further arms of the two matches, and
-/// name the writer and reader that the arms use. Further methods of [`Wire`] can follow.
-macro_rules! wire_enum {
-    ($type:ident, $what:literal { $($variants:tt)* }) => {
-        $crate::codec::wire::wire_enum!($type, $what { $($variants)* } write(writer) {} read(reader) {});
-    };
-    (
-        $type:ident, $what:literal {
-            $( $number:tt => $variant:ident $( ( $($item:ident),* ) )? $( { $($field:ident),* } )? ),* $(,)?
-        }
-        write($writer:ident) { $($write:tt)* }
-        read($reader:ident) { $($read:tt)* }
-        $($more:tt)*
-    ) => {
-        impl $crate::codec::wire::Wire for $type {
-            fn write(&self, $writer: &mut $crate::codec::wire::Writer) {
-                match self {
-                    $( Self::$variant $( ( $($item),* ) )? $( { $($field),* } )? => {
-                        let number: u8 = $number;
-                        $writer.put(&number);
-                        $( $( $writer.put($item); )* )?
-                        $( $( $writer.put($field); )* )?
-                    } )*
-                    $($write)*
-                }
-            }
-            fn read($reader: &mut $crate::codec::wire::Reader<'_>) -> Result<Self, $crate::codec::CodecError> {
-                Ok(match $reader.take::<u8>()? {
-                    $( $number => {
-                        $( $( let $item = $reader.take()?; )* )?
-                        $( $( let $field = $reader.take()?; )* )?
-                        Self::$variant $( ( $($item),* ) )? $( { $($field),* } )?
-                    } )*
-                    $($read)*
-                    _ => return Err($crate::codec::CodecError::Value { what: $what }),
-                })
-            }
-            $($more)*
-        }
-    };
-}
-
-pub(crate) use {wire_enum, wire_newtype, wire_struct, wire_tag};

@@ -13,7 +13,7 @@
 use std::ops::ControlFlow;
 
 use crate::codec::CodecError;
-use crate::codec::wire::{Reader, Wire, Writer};
+use crate::codec::wire::{Layout, Reader, Wire, Writer};
 use crate::ids::VenueNo;
 use crate::inventory::Transaction;
 use crate::keys::Key;
@@ -101,6 +101,8 @@ impl<'a> Pairs<'a> {
 }
 
 impl Wire for ArchiveRow {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("ArchiveRow");
+
     fn write(&self, writer: &mut Writer) {
         writer.length(self.0.len());
         for key in &self.0 {

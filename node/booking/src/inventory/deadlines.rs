@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use crate::codec::CodecError;
-use crate::codec::wire::{Reader, Wire, Writer};
+use crate::codec::wire::{Layout, Reader, Wire, Writer};
 use crate::ids::VenueNo;
 use crate::inventory::appended_rows::AppendedRows;
 use crate::inventory::hash::StateHash;
@@ -46,6 +46,8 @@ impl DeadlineRow {
 }
 
 impl Wire for DeadlineRow {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("DeadlineRow");
+
     fn write(&self, writer: &mut Writer) {
         writer.length(self.gaps.len());
         writer.raw(&self.gaps);

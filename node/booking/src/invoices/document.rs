@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::codec::wire::{wire_struct, wire_tag};
+use crate::codec::wire::Wire;
 use crate::command::Channel;
 use crate::ids::VenueNo;
 use crate::ledger::Account;
 use crate::time::Timestamp;
 
 /// The kind of a document. Each has a series of numbers of its own. The numbers of the variants are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Wire)]
 #[repr(u8)]
 pub enum DocumentKind {
     /// For items that were sold.
@@ -17,8 +17,6 @@ pub enum DocumentKind {
     /// For items of an invoice that were taken back.
     CreditNote = 1,
 }
-
-wire_tag!(DocumentKind { Invoice, CreditNote });
 
 impl DocumentKind {
     /// The kind's name in JSON responses, such as `credit_note`.
@@ -51,7 +49,7 @@ impl DocumentKind {
 
 /// An invoice or a credit note. Amounts are in minor units of the venue's currency, include tax, and are positive in
 /// both kinds.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Document {
     /// Invoice or credit note.
     pub kind: DocumentKind,
@@ -80,22 +78,6 @@ pub struct Document {
     /// How the total was paid or returned. The amounts add up to it.
     pub settled: Vec<Settled>,
 }
-
-wire_struct!(Document {
-    kind,
-    serial,
-    position,
-    number,
-    at,
-    ledger_line,
-    booking,
-    order,
-    channel,
-    edition,
-    corrects,
-    lines,
-    settled
-});
 
 impl Document {
     /// The sum of all lines.
@@ -136,7 +118,7 @@ impl Document {
 }
 
 /// The invoice that a credit note corrects.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Corrected {
     /// Its printed number.
     pub number: String,
@@ -148,15 +130,8 @@ pub struct Corrected {
     pub tax_id: String,
 }
 
-wire_struct!(Corrected {
-    number,
-    at,
-    edition,
-    tax_id
-});
-
 /// What a line sells. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Wire)]
 #[repr(u8)]
 pub enum LineKind {
     /// Places in a slot.
@@ -168,13 +143,6 @@ pub enum LineKind {
     /// A gift card.
     GiftCard = 3,
 }
-
-wire_tag!(LineKind {
-    Ticket,
-    Item,
-    Donation,
-    GiftCard
-});
 
 impl LineKind {
     /// The kind's name in JSON responses, such as `gift_card`.
@@ -190,7 +158,7 @@ impl LineKind {
 }
 
 /// A line of a document.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct DocumentLine {
     /// Index of the item in the ledger line.
     pub item: u16,
@@ -216,20 +184,6 @@ pub struct DocumentLine {
     pub tax_basis_points: Option<u32>,
 }
 
-wire_struct!(DocumentLine {
-    item,
-    kind,
-    product,
-    unit,
-    fallback_name,
-    visit,
-    quantity,
-    unit_price,
-    total,
-    tax,
-    tax_basis_points
-});
-
 impl DocumentLine {
     /// The amount that was taken off the line.
     #[must_use]
@@ -240,15 +194,13 @@ impl DocumentLine {
 }
 
 /// A part of a document's total, and how it was paid or returned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct Settled {
     /// The ledger's account for the money. `None` in an exchange, for the part that the old items pay for the new ones.
     pub account: Option<Account>,
     /// The amount; positive.
     pub amount: i64,
 }
-
-wire_struct!(Settled { account, amount });
 
 /// The sums of one tax rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

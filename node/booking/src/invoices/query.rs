@@ -2,7 +2,7 @@
 
 use super::Document;
 use crate::catalogue::VenueDefinition;
-use crate::codec::wire::{wire_enum, wire_struct};
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::ledger::LedgerLine;
 use crate::orders::Contact;
@@ -16,9 +16,10 @@ pub const MAX_RECIPIENTS: usize = 50;
 
 /// See [`Query::Documents`](crate::query::Query::Documents). Bookings are named without their secrets, so the router
 /// must have authorized the caller.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum DocumentQuery {
     /// The documents of a period, oldest first. The answer is a [`DocumentPage`].
+    #[wire(0)]
     Page {
         /// Start of the period, in log time.
         from: Timestamp,
@@ -30,16 +31,19 @@ pub enum DocumentQuery {
         limit: u32,
     },
     /// All documents of a booking, oldest first. The answer is a [`DocumentPage`].
+    #[wire(1)]
     OfBooking {
         /// The booking's sequence number.
         booking: u64,
     },
     /// The document with a printed number, in any case. The answer is a [`DocumentPage`] with one document or none.
+    #[wire(2)]
     Number {
         /// The number.
         number: String,
     },
     /// The ledger lines of a period, with their documents. The answer is a [`JournalPage`].
+    #[wire(3)]
     Journal {
         /// Start of the period, in log time.
         from: Timestamp,
@@ -51,36 +55,33 @@ pub enum DocumentQuery {
         limit: u32,
     },
     /// The recipient of the documents of a booking, or of the order that has this booking as its first.
+    #[wire(4)]
     Recipient {
         /// The booking's sequence number.
         booking: u64,
     },
     /// A page of the venue's recipients.
+    #[wire(5)]
     Recipients {
         /// Only bookings with a higher sequence number.
         after: u64,
     },
 }
 
-wire_enum!(DocumentQuery, "query about documents" {
-    0 => Page { from, to, after, limit },
-    1 => OfBooking { booking },
-    2 => Number { number },
-    3 => Journal { from, to, after, limit },
-    4 => Recipient { booking },
-    5 => Recipients { after },
-});
-
 /// The answer to a [`DocumentQuery`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum DocumentAnswer {
     /// Documents.
+    #[wire(0)]
     Page(DocumentPage),
     /// Ledger lines with their documents.
+    #[wire(1)]
     Journal(JournalPage),
     /// The encrypted recipient; `None` if there is none, or if it was erased.
+    #[wire(2)]
     Recipient(Option<Contact>),
     /// Encrypted recipients.
+    #[wire(3)]
     Recipients {
         /// The recipients with the sequence numbers of their bookings, ascending.
         recipients: Vec<(u64, Contact)>,
@@ -89,15 +90,8 @@ pub enum DocumentAnswer {
     },
 }
 
-wire_enum!(DocumentAnswer, "answer about documents" {
-    0 => Page(page),
-    1 => Journal(page),
-    2 => Recipient(sealed),
-    3 => Recipients { recipients, next },
-});
-
 /// Documents, with the editions of the catalogue that they refer to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct DocumentPage {
     /// The documents, oldest first.
     pub documents: Vec<Document>,
@@ -112,14 +106,6 @@ pub struct DocumentPage {
     pub credit_notes: u64,
 }
 
-wire_struct!(DocumentPage {
-    documents,
-    editions,
-    next,
-    invoices,
-    credit_notes
-});
-
 impl DocumentPage {
     /// Finds an edition.
     #[must_use]
@@ -130,7 +116,7 @@ impl DocumentPage {
 }
 
 /// Ledger lines with their documents.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct JournalPage {
     /// The lines, in order of number.
     pub lines: Vec<JournalLine>,
@@ -140,10 +126,8 @@ pub struct JournalPage {
     pub last: u64,
 }
 
-wire_struct!(JournalPage { lines, more, last });
-
 /// A ledger line with its documents.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct JournalLine {
     /// The line.
     pub line: LedgerLine,
@@ -152,5 +136,3 @@ pub struct JournalLine {
     /// The credit notes and the invoice that were issued with it.
     pub documents: Vec<Document>,
 }
-
-wire_struct!(JournalLine { line, order, documents });

@@ -2,7 +2,7 @@
 //! a contact, so nodes see only their size.
 
 use super::RecipientRow;
-use crate::codec::wire::wire_enum;
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::inventory::{CommandError, Transaction};
 use crate::orders::Contact;
@@ -19,21 +19,18 @@ const MAX_RECIPIENT: usize = 4_096;
 pub const MAX_CHANGES_BY_BUYER: u8 = 3;
 
 /// A change of the recipient of a booking's or an order's documents.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum RecipientChange {
     /// Set or replace it.
+    #[wire(0, since = V3)]
     Set(Contact),
     /// Forget it.
+    #[wire(1, since = V3)]
     Erase,
     /// Replace it by the same one, encrypted with a newer key of the operator.
+    #[wire(2, since = V3)]
     Rekey(Contact),
 }
-
-wire_enum!(RecipientChange, "change of a recipient" {
-    0 => Set(sealed),
-    1 => Erase,
-    2 => Rekey(sealed),
-});
 
 /// Applies a change, in every state of the booking. The outcome is the booking.
 pub(crate) fn change_recipient(

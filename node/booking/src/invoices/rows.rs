@@ -2,7 +2,7 @@
 //! here are cached, so issuing a document reads no row that may be unwritten.
 
 use super::{Corrected, DocumentKind};
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::{Key, Table};
 use crate::orders::Contact;
@@ -19,7 +19,7 @@ pub(super) fn edition_key(venue: VenueNo, edition: u32) -> Key {
 }
 
 /// How many documents and editions a venue has. A venue without documents has no such row.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct DocumentCounters {
     pub(super) invoices: u64,
     pub(super) credit_notes: u64,
@@ -27,13 +27,6 @@ pub(crate) struct DocumentCounters {
     /// Revision of the catalogue in the newest edition.
     pub(super) revision: u64,
 }
-
-wire_struct!(DocumentCounters {
-    invoices,
-    credit_notes,
-    editions,
-    revision
-});
 
 impl DocumentCounters {
     /// Position of the newest document.
@@ -61,7 +54,7 @@ impl Row for DocumentCounters {
 }
 
 /// The documents of a booking. A booking without documents has no such row.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct BookingDocuments {
     /// Their positions, ascending.
     pub(super) positions: Vec<u64>,
@@ -70,12 +63,6 @@ pub(crate) struct BookingDocuments {
     /// The invoice that has the booking's goods, if one does. It is an older one after an exchange, which keeps them.
     pub(super) goods: Option<Corrected>,
 }
-
-wire_struct!(BookingDocuments {
-    positions,
-    tickets,
-    goods
-});
 
 impl Row for BookingDocuments {
     type Id = RecordId;
@@ -86,15 +73,13 @@ impl Row for BookingDocuments {
 }
 
 /// The recipient of the documents of a booking, or of the order that has this booking as its first.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct RecipientRow {
     /// Name, address and tax id, encrypted; `None` once they are erased.
     pub(super) sealed: Option<Contact>,
     /// How often the buyer has set them since the sale.
     pub(super) changes: u8,
 }
-
-wire_struct!(RecipientRow { sealed, changes });
 
 impl Row for RecipientRow {
     type Id = RecordId;

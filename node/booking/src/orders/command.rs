@@ -1,6 +1,7 @@
 //! The commands of orders, as the log contains them, from version 3 of the rules on.
 
 use super::{ExchangeAnswer, Fee, LegReply, OrderId, PaymentState, RefundAnswer};
+use crate::codec::wire::Wire;
 use crate::command::{HoldExtras, HoldRequest, LineRequest, Payment};
 use crate::ids::{BookingId, VenueNo};
 use crate::invoices::RecipientChange;
@@ -10,13 +11,16 @@ use crate::vouchers::{DebitRequest, DiscountTerms, Voucher};
 
 /// A command of an order, or of one of its legs. The command's venue is that of the order's first leg (its home), or
 /// that of the leg.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum OrderCommand {
     /// Create an order and hold the places of its first leg. The outcome is the order.
+    #[wire(0, since = V3)]
     Place(NewOrder),
     /// Hold the places of another leg. The outcome is the leg's booking.
+    #[wire(1, since = V3)]
     HoldLeg(NewLeg),
     /// Carry out a step of a leg. Legs accept each step any number of times. The outcome is the leg.
+    #[wire(2, since = V3)]
     Leg {
         /// The leg's booking.
         booking: BookingId,
@@ -25,6 +29,7 @@ pub enum OrderCommand {
     },
     /// Record what has happened to an order. If a step of its first leg is next, the same entry carries it out. The
     /// outcome is the order.
+    #[wire(3, since = V3)]
     Report {
         /// The order.
         order: OrderId,
@@ -35,6 +40,7 @@ pub enum OrderCommand {
     },
     /// Take over a due task, so that no other worker does for a while. The outcome is the order or the leg, or that
     /// nothing is due.
+    #[wire(4, since = V3)]
     Claim {
         /// The task.
         task: TaskId,
@@ -42,6 +48,7 @@ pub enum OrderCommand {
         due: Timestamp,
     },
     /// A provider has news of a payment, so a worker should read the payment soon. The outcome is the order.
+    #[wire(5, since = V3)]
     Wake {
         /// Sequence number of the order at its home.
         order: u64,
@@ -50,6 +57,7 @@ pub enum OrderCommand {
     },
     /// Confirm a booking that is paid later, by a bill. The outcome is the booking. Routers accept this from resellers
     /// and staff.
+    #[wire(6, since = V3)]
     SellOnAccount {
         /// The booking.
         booking: BookingId,
@@ -58,6 +66,7 @@ pub enum OrderCommand {
     },
     /// Staff confirm that the buyer has the money of a refund that the provider could not or must not pay. The outcome
     /// is the order.
+    #[wire(8, since = V3)]
     SettleRefund {
         /// Sequence number of the order at its home.
         order: u64,
@@ -65,12 +74,14 @@ pub enum OrderCommand {
         refund: u16,
     },
     /// Forget the order's e-mail address. The outcome is the order.
+    #[wire(7, since = V3)]
     EraseContact {
         /// Sequence number of the order at its home.
         order: u64,
     },
     /// Replace the order's contact by the same one, encrypted with a newer key of the operator. A contact that was
     /// erased stays erased. The outcome is the order.
+    #[wire(9, since = V3)]
     RekeyContact {
         /// Sequence number of the order at its home.
         order: u64,
@@ -79,6 +90,7 @@ pub enum OrderCommand {
     },
     /// Change the recipient of the invoices of a booking, or of the order that has this booking as its first. The
     /// outcome is the booking.
+    #[wire(30, since = V3)]
     Recipient {
         /// The booking's sequence number. The router has authorized the caller.
         booking: u64,
@@ -86,8 +98,10 @@ pub enum OrderCommand {
         change: RecipientChange,
     },
     /// Take or return a debit of an order. The command's venue is that of the voucher, and the outcome is the debit.
+    #[wire(20, since = V3)]
     Debit(DebitRequest),
     /// Set or replace the order's contact. The outcome is the order.
+    #[wire(10, since = V3)]
     SetContact {
         /// The order.
         order: OrderId,
@@ -119,7 +133,7 @@ impl OrderCommand {
 }
 
 /// An order to create.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct NewOrder {
     /// Becomes part of the order's id.
     pub secret: u64,
@@ -132,7 +146,7 @@ pub struct NewOrder {
 }
 
 /// Another leg of an order.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct NewLeg {
     /// The order.
     pub order: OrderId,
@@ -147,7 +161,7 @@ pub struct NewLeg {
 }
 
 /// The places of a leg.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LegPlaces {
     /// The places. The units are those of the bundle, if there is one.
     pub hold: HoldRequest,
@@ -158,11 +172,13 @@ pub struct LegPlaces {
 }
 
 /// A step of a leg.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum LegStep {
     /// Make the places safe from expiry. If they have expired, take them again if they are free.
+    #[wire(0, since = V3)]
     Pin,
     /// Confirm the booking and issue the tickets.
+    #[wire(1, since = V3)]
     Finish {
         /// Random value from the router, from which the tickets' secrets are derived.
         nonce: u64,
@@ -170,8 +186,10 @@ pub enum LegStep {
         discounts: Vec<i64>,
     },
     /// Free the places.
+    #[wire(2, since = V3)]
     Return,
     /// Cancel lines of the confirmed booking.
+    #[wire(3, since = V3)]
     Cancel {
         /// Index of the cancellation in the order.
         cancellation: u16,
@@ -181,23 +199,27 @@ pub enum LegStep {
         by_staff: bool,
     },
     /// Exchange the places of the confirmed booking for others.
+    #[wire(5, since = V3)]
     Exchange(LegExchange),
     /// The order knows of this many cancellations that the venue made by itself.
+    #[wire(4, since = V3)]
     Acknowledge {
         /// Number of cancellations.
         cancellations: u16,
     },
     /// Hold the places at least until this time. If they have expired, take them again, or refuse.
+    #[wire(6, since = V3)]
     Extend {
         /// The new deadline. A leg with a later one keeps it.
         until: Timestamp,
     },
     /// Check an exchange and compute its difference in price. Changes nothing.
+    #[wire(7, since = V3)]
     Quote(LegQuote),
 }
 
 /// An exchange of a leg's places that the buyer considers.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LegQuote {
     /// The new places.
     pub lines: Vec<LineRequest>,
@@ -210,7 +232,7 @@ pub struct LegQuote {
 }
 
 /// An exchange of a leg's places.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LegExchange {
     /// Index of the exchange in the order. A leg ignores requests for exchanges that are older than its last one.
     pub exchange: u16,
@@ -234,9 +256,10 @@ pub struct LegExchange {
 
 /// Something that happened to an order, as the log records it: an [`Event`](super::Event) together with the data that
 /// the order only stores, such as the provider's ids.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Report {
     /// Another venue holds the places of its leg.
+    #[wire(0, since = V3)]
     LegHeld {
         /// Index of the leg.
         leg: u16,
@@ -249,13 +272,16 @@ pub enum Report {
     },
     /// The buyer needs more time to pay: the time starts again. The other legs are extended before this report
     /// ([`LegStep::Extend`]), so an order never outlasts their holds, wherever a router stops.
+    #[wire(19, since = V3)]
     Extended {
         /// Until when all other legs hold their places. It limits the new deadline of an order that has other legs.
         legs_until: Timestamp,
     },
     /// The buyer begins to pay.
+    #[wire(1, since = V3)]
     PaymentRequested(NewPayment),
     /// The provider has created a payment.
+    #[wire(2, since = V3)]
     PaymentCreated {
         /// Index of the payment.
         payment: u16,
@@ -265,6 +291,7 @@ pub enum Report {
         redirect_url: Option<String>,
     },
     /// A payment was read at its provider.
+    #[wire(3, since = V3)]
     PaymentRead {
         /// Index of the payment.
         payment: u16,
@@ -282,6 +309,7 @@ pub enum Report {
         fees: Vec<Fee>,
     },
     /// The provider's statement has a fee for a payment, or for one of its refunds or disputes.
+    #[wire(18, since = V3)]
     FeeCharged {
         /// Index of the payment.
         payment: u16,
@@ -289,17 +317,20 @@ pub enum Report {
         fee: Fee,
     },
     /// The provider refused to create a payment, and will always refuse.
+    #[wire(14, since = V3)]
     PaymentRefused {
         /// Index of the payment.
         payment: u16,
     },
     /// The provider refused to capture a payment, and will always refuse.
+    #[wire(4, since = V3)]
     CaptureDeclined {
         /// Index of the payment.
         payment: u16,
     },
     /// The provider has stored an error for a request about a payment, and a read has shown that nothing was done. The
     /// next request needs another idempotency key.
+    #[wire(5, since = V3)]
     PaymentRoundEnded {
         /// Index of the payment.
         payment: u16,
@@ -307,10 +338,13 @@ pub enum Report {
         round: u16,
     },
     /// The buyer confirms an order with nothing left to pay.
+    #[wire(6, since = V3)]
     ConfirmedFree,
     /// The buyer enters a gift card or a promo code. One that the order has already is ignored.
+    #[wire(20, since = V3)]
     VoucherEntered(Voucher),
     /// A voucher's venue has answered a debit.
+    #[wire(21, since = V3)]
     DebitTaken {
         /// Index of the debit.
         debit: u16,
@@ -320,6 +354,7 @@ pub enum Report {
         terms: Option<DiscountTerms>,
     },
     /// A voucher's venue has returned credits of a debit.
+    #[wire(22, since = V3)]
     DebitReturned {
         /// Index of the debit.
         debit: u16,
@@ -327,10 +362,13 @@ pub enum Report {
         total: i64,
     },
     /// Staff have taken what is due at a counter of the order's home. Routers accept this only from staff.
+    #[wire(23, since = V3)]
     PaidAtCounter(Payment),
     /// Staff will pay further refunds of a payment at the counter in this way.
+    #[wire(24, since = V3)]
     RefundAtCounter(Payment),
     /// A venue answered a step of its leg.
+    #[wire(7, since = V3)]
     LegAnswered {
         /// Index of the leg.
         leg: u16,
@@ -338,13 +376,16 @@ pub enum Report {
         reply: LegReply,
     },
     /// The buyer releases the order.
+    #[wire(8, since = V3)]
     Released,
     /// The buyer or the staff cancel legs, or some of their lines.
+    #[wire(9, since = V3)]
     CancellationRequested {
         /// For each leg its index and the lines; no lines stand for all remaining ones.
         legs: Vec<(u16, Vec<u16>)>,
     },
     /// The buyer or the staff exchange the places of a leg.
+    #[wire(15, since = V3)]
     ExchangeRequested {
         /// Index of the leg.
         leg: u16,
@@ -352,6 +393,7 @@ pub enum Report {
         lines: Vec<LineRequest>,
     },
     /// The venue of an exchange holds the new places while the buyer pays the difference in price.
+    #[wire(16, since = V3)]
     ExchangeHeld {
         /// Index of the exchange.
         exchange: u16,
@@ -359,6 +401,7 @@ pub enum Report {
         booking: BookingId,
     },
     /// A venue answered an exchange.
+    #[wire(17, since = V3)]
     ExchangeAnswered {
         /// Index of the exchange.
         exchange: u16,
@@ -370,6 +413,7 @@ pub enum Report {
         lines: u16,
     },
     /// A venue has cancelled the lines of a cancellation.
+    #[wire(10, since = V3)]
     LegCancelled {
         /// Index of the cancellation.
         cancellation: u16,
@@ -377,11 +421,13 @@ pub enum Report {
         worth: i64,
     },
     /// A venue refused a cancellation.
+    #[wire(11, since = V3)]
     CancellationRefused {
         /// Index of the cancellation.
         cancellation: u16,
     },
     /// A venue has cancelled visits by itself.
+    #[wire(12, since = V3)]
     VenueCancelled {
         /// Index of the leg.
         leg: u16,
@@ -391,6 +437,7 @@ pub enum Report {
         worth: i64,
     },
     /// The provider answered a refund.
+    #[wire(13, since = V3)]
     RefundAnswered {
         /// Index of the refund.
         refund: u16,
@@ -404,7 +451,7 @@ pub enum Report {
 }
 
 /// A payment that the buyer begins.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct NewPayment {
     /// Name of the provider in the routers' settings.
     pub provider: String,
@@ -416,16 +463,18 @@ pub struct NewPayment {
 }
 
 /// A task of a venue: an order or a leg with something left to do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub enum TaskId {
     /// An order, by its sequence number at its home.
+    #[wire(0, since = V3)]
     Order(u64),
     /// A leg, by the sequence number of its booking.
+    #[wire(1, since = V3)]
     Leg(u64),
 }
 
 /// A buyer's e-mail address and language. Routers encrypt them before they reach the log, so nodes cannot read them.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Contact {
     /// The address and language, encrypted with a random key of this order.
     pub sealed: Vec<u8>,

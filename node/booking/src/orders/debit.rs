@@ -9,10 +9,11 @@
 
 use super::instructions::Instruction;
 use super::order::{LegProgress, Order, OrderStatus, RefundPurpose};
+use crate::codec::wire::Wire;
 use crate::mutant::mutant;
 
 /// What a debit takes from. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum DebitKind {
     /// A gift card.
@@ -24,7 +25,7 @@ pub enum DebitKind {
 }
 
 /// A debit of an order.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Debit {
     /// What it takes from.
     pub kind: DebitKind,
@@ -37,7 +38,7 @@ pub struct Debit {
 }
 
 /// A part of a debit that goes back.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Credit {
     /// Index of the debit.
     pub debit: u16,

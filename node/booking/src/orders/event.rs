@@ -3,6 +3,7 @@
 use super::debit::DebitKind;
 use super::exchange::ExchangeAnswer;
 use super::order::{PaymentState, RefundState};
+use crate::codec::wire::Wire;
 
 /// Something that happened to an order, reduced to what decides its state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -133,10 +134,12 @@ pub enum Event {
 }
 
 /// A provider's answer to a refund.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub enum RefundAnswer {
     /// The refund exists and has this state.
+    #[wire(0, since = V3)]
     State(RefundState),
     /// An error that the provider stores under the idempotency key, after a read has shown that nothing was refunded.
+    #[wire(1, since = V3)]
     StoredError,
 }

@@ -6,9 +6,10 @@
 //! the places are gone, the money goes back. The visitors keep their old places until the exchange is done.
 
 use super::order::{Order, OrderStatus, Payment, PaymentState, RefundPurpose};
+use crate::codec::wire::Wire;
 
 /// An exchange of the places of one leg.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Exchange {
     /// Index of the leg.
     pub leg: u16,
@@ -21,7 +22,7 @@ pub struct Exchange {
 }
 
 /// State of an exchange. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum ExchangeState {
     /// The venue has not answered yet.
@@ -35,14 +36,17 @@ pub enum ExchangeState {
 }
 
 /// A venue's answer to an exchange.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub enum ExchangeAnswer {
     /// The leg has the new places. They cost this much more than the old ones, in minor units; negative if they cost
     /// less.
+    #[wire(0, since = V3)]
     Done(i64),
     /// Nothing was exchanged, because the new places cost this much more.
+    #[wire(1, since = V3)]
     CostsMore(i64),
     /// The venue refuses, for instance because the new places are sold out.
+    #[wire(2, since = V3)]
     Refused,
 }
 

@@ -3,11 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::codec::wire::Wire;
 use crate::ids::{BookingId, IdError, VenueNo};
 
 /// An order: the venue of its first leg, the sequence number of that leg's booking, and a secret of its own, because
 /// the id alone authorizes paying, reading and cancelling the order. Written like a booking's id.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct OrderId {
     /// The order's home: the venue of its first leg.
     pub venue: VenueNo,

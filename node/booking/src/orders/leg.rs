@@ -1,8 +1,10 @@
 //! The state of a leg (a booking that belongs to an order), as the shard of the leg's venue stores it. The replies of a
 //! leg depend on this state alone, so instructions can arrive twice, late or out of order.
 
+use crate::codec::wire::Wire;
+
 /// State of a booking that is a leg of an order. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum Leg {
     /// Held like any booking: it may expire.
@@ -16,17 +18,21 @@ pub enum Leg {
 }
 
 /// A leg's answer to an instruction. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum LegReply {
     /// It is pinned.
+    #[wire(since = V3)]
     Pinned = 0,
     /// It cannot be pinned, because its places were returned, or expired and were sold; or it cannot be confirmed,
     /// because it is not pinned.
+    #[wire(since = V3)]
     Refused = 1,
     /// It is confirmed.
+    #[wire(since = V3)]
     Finished = 2,
     /// Its places are free.
+    #[wire(since = V3)]
     Returned = 3,
 }
 

@@ -7,10 +7,11 @@
 use super::debit::{Credit, Debit, DebitKind};
 use super::event::{Event, RefundAnswer};
 use super::exchange::{Exchange, ExchangeState};
+use crate::codec::wire::Wire;
 use crate::mutant::mutant;
 
 /// State of an order. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum OrderStatus {
     /// The places are held, and the buyer may pay.
@@ -32,7 +33,7 @@ pub enum OrderStatus {
 }
 
 /// A leg, as far as the order's home knows it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct OrderLeg {
     /// Total in minor units, from the leg's venue.
     pub total: i64,
@@ -41,7 +42,7 @@ pub struct OrderLeg {
 }
 
 /// How far a leg is. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum LegProgress {
     /// Its venue has not reported a hold yet.
@@ -57,7 +58,7 @@ pub enum LegProgress {
 }
 
 /// A payment for the order.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Payment {
     /// Amount in minor units.
     pub amount: i64,
@@ -70,18 +71,23 @@ pub struct Payment {
 }
 
 /// State of a payment at its provider. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum PaymentState {
     /// No request was sent to the provider yet, or the provider has not answered.
+    #[wire(since = V3)]
     Requested = 0,
     /// The buyer can pay.
+    #[wire(since = V3)]
     Open = 1,
     /// The money is reserved.
+    #[wire(since = V3)]
     Authorised = 2,
     /// The buyer has been charged. Final; refunds are recorded separately.
+    #[wire(since = V3)]
     Captured = 3,
     /// The payment expired or was cancelled. Final: it will never move money.
+    #[wire(since = V3)]
     Voided = 4,
 }
 
@@ -100,7 +106,7 @@ impl PaymentState {
 }
 
 /// A refund of a captured payment, whole or in part.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Refund {
     /// Index of the payment.
     pub payment: u16,
@@ -118,33 +124,40 @@ pub struct Refund {
 }
 
 /// What a refund is for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub enum RefundPurpose {
     /// The payment with this index bought nothing: the order was aborted, or another payment paid for it.
+    #[wire(0)]
     Unused(u16),
     /// The cancellation with this index.
+    #[wire(1)]
     Cancellation(u16),
     /// The exchange with this index: the new places cost less.
+    #[wire(2)]
     Exchange(u16),
 }
 
 /// State of a refund. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum RefundState {
     /// No request was sent to the provider yet, or the provider has not answered.
+    #[wire(since = V3)]
     Requested = 0,
     /// The provider has accepted it, and the money is under way.
+    #[wire(since = V3)]
     Pending = 1,
     /// The buyer has the money.
+    #[wire(since = V3)]
     Succeeded = 2,
     /// The provider could not deliver the money. This may happen weeks after it succeeded. Staff have to pay it out in
     /// another way.
+    #[wire(since = V3)]
     Failed = 3,
 }
 
 /// A cancellation of a leg, or of some of its lines.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Cancellation {
     /// Index of the leg.
     pub leg: u16,
@@ -162,7 +175,7 @@ pub struct Cancellation {
 }
 
 /// State of a cancellation. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
 pub enum CancellationState {
     /// Recorded. It is carried out once the order is done.
@@ -175,7 +188,7 @@ pub enum CancellationState {
 }
 
 /// An order as its home shard records it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct Order {
     /// The order's state.
     pub status: OrderStatus,

@@ -2,6 +2,7 @@
 //! for the next step.
 
 use super::{ExchangeAnswer, Instruction, Leg, Order, OrderId, OrderStatus, PaymentState, RefundState};
+use crate::codec::wire::Wire;
 use crate::command::{Channel, LineRequest, Payment};
 use crate::ids::{BookingId, VenueNo};
 use crate::outcome::{LineView, Refusal};
@@ -9,7 +10,7 @@ use crate::time::Timestamp;
 use crate::vouchers::{DiscountTerms, Voucher};
 
 /// An order as its home stores it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct OrderRecord {
     /// Random part of the order's id.
     pub secret: u64,
@@ -60,7 +61,7 @@ pub struct OrderRecord {
 }
 
 /// A leg of an order.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LegRecord {
     /// The venue.
     pub venue: VenueNo,
@@ -74,7 +75,7 @@ pub struct LegRecord {
 }
 
 /// A payment of an order at its provider.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct PaymentRecord {
     /// Name of the provider in the routers' settings.
     pub provider: String,
@@ -107,7 +108,7 @@ pub struct PaymentRecord {
 }
 
 /// A fee of a payment provider.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Fee {
     /// Id of the line in the provider's statement. A fee that is reported again has the same id, and is posted once.
     pub line: String,
@@ -116,7 +117,7 @@ pub struct Fee {
 }
 
 /// A refund at its provider.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct RefundRecord {
     /// The provider's id of the refund.
     pub provider_id: Option<String>,
@@ -127,7 +128,7 @@ pub struct RefundRecord {
 }
 
 /// An exchange of a leg's places for others.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct ExchangeRecord {
     /// The new places.
     pub lines: Vec<LineRequest>,
@@ -140,16 +141,18 @@ pub struct ExchangeRecord {
 }
 
 /// What a debit takes from.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum DebitSource {
     /// A gift card or a promo code.
+    #[wire(0)]
     Voucher(Voucher),
     /// A counter of the order's home.
+    #[wire(1)]
     Counter(CounterPayment),
 }
 
 /// A payment for an order at a counter.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct CounterPayment {
     /// How the buyer paid.
     pub paid_by: Payment,
@@ -160,7 +163,7 @@ pub struct CounterPayment {
 }
 
 /// What a promo code took off an order when it was entered.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct OrderDiscount {
     /// Index of the code's debit.
     pub debit: u16,
@@ -173,7 +176,7 @@ pub struct OrderDiscount {
 }
 
 /// An order, as routers get it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct OrderView {
     /// Id of the order.
     pub id: OrderId,
@@ -192,7 +195,7 @@ pub struct OrderView {
 }
 
 /// A leg, as its own venue knows it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct LegView {
     /// The booking.
     pub booking: BookingId,
@@ -211,22 +214,27 @@ pub struct LegView {
 }
 
 /// The answer of a leg to a step.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum LegReplyView {
     /// The answer to `Pin`, `Finish` or `Return`.
+    #[wire(0)]
     Reply(super::LegReply),
     /// The lines of a cancellation were cancelled. They had cost this much, in minor units.
+    #[wire(1)]
     Cancelled(i64),
     /// The answer to an exchange, with the number of lines that the leg has now.
+    #[wire(2)]
     Exchange(ExchangeAnswer, u16),
     /// The venue refused a cancellation or an exchange for this reason.
+    #[wire(3)]
     Refused(Box<Refusal>),
     /// The answer to `Quote`: how much more the new places would cost, in minor units; negative if they cost less.
+    #[wire(4)]
     Quoted(i64),
 }
 
 /// An order or leg with something left to do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct DueTask {
     /// The venue that stores it.
     pub venue: VenueNo,

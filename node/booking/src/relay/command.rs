@@ -1,6 +1,7 @@
 //! Commands of relays, and of staff who manage subscriptions and templates.
 
 use super::{Checkpoint, MailTemplate, NewSubscription, SinkId, SinkState, Subscription, SubscriptionChange};
+use crate::codec::wire::Wire;
 use crate::query::EventPosition;
 
 /// Maximum number of visits that one [`RelayCommand::Remind`] examines.
@@ -8,9 +9,10 @@ pub const MAX_REMINDERS: usize = 256;
 
 /// See the module. All commands except `Subscribe`, `ChangeSubscription`, `Rewind` and `SetTemplate` are idempotent by
 /// content, also if a copy arrives late.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum RelayCommand {
     /// Takes the lease of a sink at the venue. Results in `Leased` or `NotLeased`.
+    #[wire(0, since = V3)]
     Lease {
         /// The sink.
         sink: SinkId,
@@ -25,6 +27,7 @@ pub enum RelayCommand {
         start: EventPosition,
     },
     /// Records progress and renews the lease. Results in `Done` or `NotLeased`.
+    #[wire(1, since = V3)]
     Checkpoint {
         /// The sink.
         sink: SinkId,
@@ -32,6 +35,7 @@ pub enum RelayCommand {
         checkpoint: Checkpoint,
     },
     /// Makes all undelivered events of a sink due, parked ones too, and ends the lease. Results in `Done`.
+    #[wire(2, since = V3)]
     Rewind {
         /// The sink.
         sink: SinkId,
@@ -41,18 +45,22 @@ pub enum RelayCommand {
         start: Option<EventPosition>,
     },
     /// Deletes the progress of a sink that no longer exists. Results in `Done`.
+    #[wire(3, since = V3)]
     Forget {
         /// The sink.
         sink: SinkId,
     },
     /// Adds a reminder event for each visit of an order that begins soon. Results in `Reminded`.
+    #[wire(4, since = V3)]
     Remind {
         /// How long before the visit. A visit that was bought later than that gets no reminder.
         lead_minutes: u32,
     },
     /// Makes a subscription whose home is the venue. Results in `Subscription`.
+    #[wire(5, since = V3)]
     Subscribe(NewSubscription),
     /// Changes a subscription. Results in `Subscription`.
+    #[wire(6, since = V3)]
     ChangeSubscription {
         /// Sequence number of the subscription.
         seq: u64,
@@ -60,11 +68,13 @@ pub enum RelayCommand {
         change: SubscriptionChange,
     },
     /// Deletes a subscription, if it exists. Relays then delete its progress. Results in `Done`.
+    #[wire(7, since = V3)]
     Unsubscribe {
         /// Sequence number of the subscription.
         seq: u64,
     },
     /// Stores a template under its name. A template without any part deletes the stored one. Results in `Done`.
+    #[wire(8, since = V3)]
     SetTemplate(MailTemplate),
 }
 
@@ -91,15 +101,19 @@ impl RelayCommand {
 }
 
 /// The result of a [`RelayCommand`] that was not refused.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum RelayOutcome {
     /// The command has taken effect, now or earlier.
+    #[wire(0)]
     Done,
     /// The relay holds the lease, and continues from this state. The attempts are left out.
+    #[wire(1)]
     Leased(SinkState),
     /// The relay does not hold the lease, and nothing was changed.
+    #[wire(2)]
     NotLeased,
     /// Reminder events were added.
+    #[wire(3)]
     Reminded {
         /// Their number.
         count: u32,
@@ -107,5 +121,6 @@ pub enum RelayOutcome {
         more: bool,
     },
     /// The subscription after the command.
+    #[wire(4)]
     Subscription(Subscription),
 }

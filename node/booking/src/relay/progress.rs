@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::SubscriptionId;
+use crate::codec::wire::Wire;
 use crate::query::{EventKind, EventPosition};
 use crate::time::Timestamp;
 
@@ -24,13 +25,16 @@ pub const KEPT_ATTEMPTS: usize = 50;
 pub const MAX_DETAIL: usize = 200;
 
 /// A receiver of events.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub enum SinkId {
     /// Mail to buyers. Written as `mail`.
+    #[wire(0, since = V3)]
     Mail,
     /// A message broker, by its name in the relays' settings. Written as `broker:NAME`.
+    #[wire(1, since = V3)]
     Broker(String),
     /// A subscription. Written as its id.
+    #[wire(2, since = V3)]
     Webhook(SubscriptionId),
 }
 
@@ -62,7 +66,7 @@ impl fmt::Display for SinkId {
 ///
 /// A lease has no deadline in the shard. A relay takes it over after it has seen the same `revision` for the length of
 /// a lease, by its own monotonic clock. Log time would not do: after a node's clock has jumped ahead, it stands still.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Progress {
     /// The sink.
     pub sink: SinkId,
@@ -91,7 +95,7 @@ pub struct Progress {
 }
 
 /// All that is stored about a sink at a venue.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct SinkState {
     /// The position and the lease.
     pub progress: Progress,
@@ -102,7 +106,7 @@ pub struct SinkState {
 }
 
 /// An event before a sink's position that was not delivered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct Undelivered {
     /// The position directly before the event; its `next` is the event's number.
     pub before: EventPosition,
@@ -117,7 +121,7 @@ pub struct Undelivered {
 }
 
 /// What the holder of a lease records, about once a second.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Checkpoint {
     /// The lease.
     pub lease: u64,
@@ -140,7 +144,7 @@ pub struct Checkpoint {
 }
 
 /// An attempt to deliver an event. It contains no address and no secret.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Attempt {
     /// Number of the event. For a broker: of the first event in the batch.
     pub number: u64,
@@ -161,13 +165,16 @@ pub struct Attempt {
 }
 
 /// The result of an [`Attempt`]. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum AttemptResult {
     /// The receiver has the event.
+    #[wire(since = V3)]
     Delivered = 0,
     /// The attempt failed, and there will be another.
+    #[wire(since = V3)]
     Failed = 1,
     /// The attempt failed, and the event is parked.
+    #[wire(since = V3)]
     Parked = 2,
 }

@@ -1,21 +1,26 @@
 //! Queries of relays, and of staff who look at sinks.
 
 use super::{MailTemplate, Progress, SinkId, SinkState, Subscription, SubscriptionId};
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::query::{EventKind, EventPosition, EventView};
 use crate::time::Timestamp;
 
 /// A query about the venue of [`crate::query::Query::Relay`], or about all venues of its shard. Each has the
 /// [`RelayAnswer`] of the same name.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum RelayQuery {
     /// What is left to deliver, at all venues of the shard.
+    #[wire(0)]
     Backlogs,
     /// The next visit that has had no reminder, at all venues of the shard.
+    #[wire(1)]
     NextVisits,
     /// The subscriptions whose home is any venue of the shard.
+    #[wire(2)]
     Subscriptions,
     /// Events of the venue, including those of orders and subscriptions.
+    #[wire(3)]
     Feed {
         /// Position after the last event that the caller has.
         after: EventPosition,
@@ -25,17 +30,21 @@ pub enum RelayQuery {
         limit: u32,
     },
     /// The position before the venue's first event at or after a log time.
+    #[wire(4)]
     Position(Timestamp),
     /// The state of a sink at the venue; `NotFound` before its first lease.
+    #[wire(5)]
     Sink(SinkId),
     /// The venue's mail templates.
+    #[wire(6)]
     Templates,
 }
 
 /// The answer to a [`RelayQuery`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum RelayAnswer {
     /// What is left to deliver.
+    #[wire(0)]
     Backlogs {
         /// By venue, in order.
         venues: Vec<Backlog>,
@@ -43,6 +52,7 @@ pub enum RelayAnswer {
         time: Timestamp,
     },
     /// Start of the next visit, for each venue that has one.
+    #[wire(1)]
     NextVisits {
         /// By venue, in order.
         venues: Vec<(VenueNo, Timestamp)>,
@@ -50,19 +60,24 @@ pub enum RelayAnswer {
         time: Timestamp,
     },
     /// The subscriptions, in order of id.
+    #[wire(2)]
     Subscriptions(Vec<Subscription>),
     /// Events.
+    #[wire(3)]
     Feed(Feed),
     /// The position.
+    #[wire(4)]
     Position(EventPosition),
     /// The state of the sink.
+    #[wire(5)]
     Sink(SinkState),
     /// The templates, in order of name.
+    #[wire(6)]
     Templates(Vec<MailTemplate>),
 }
 
 /// The outbox of a venue, and how far its sinks have got.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Backlog {
     /// The venue.
     pub venue: VenueNo,
@@ -75,7 +90,7 @@ pub struct Backlog {
 }
 
 /// A sink in a [`Backlog`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct SinkBacklog {
     /// The sink's progress.
     pub progress: Progress,
@@ -84,7 +99,7 @@ pub struct SinkBacklog {
 }
 
 /// A page of a venue's events.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Feed {
     /// The events, in order of number.
     pub events: Vec<FeedEvent>,
@@ -98,7 +113,7 @@ pub struct Feed {
 }
 
 /// An event of any kind.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct FeedEvent {
     /// The fields that all kinds have. For an event of an order, `booking` is the order's reference. For a reminder it
     /// is that of the booking at this venue, and `slot` is the first slot of the visit.
@@ -121,7 +136,7 @@ impl FeedEvent {
 }
 
 /// What an event says about an order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub struct OrderChange {
     /// The order's home. Except for a reminder, this is the event's venue.
     pub home: VenueNo,

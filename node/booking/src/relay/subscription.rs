@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::query::{EventKind, EventPosition};
 use crate::time::Timestamp;
@@ -18,7 +19,7 @@ pub type Sealed = crate::orders::Contact;
 
 /// A subscription: its home and its sequence number there, which is never used again. Written as `sub_3_1a2b`. It is no
 /// secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct SubscriptionId {
     /// The venue that stores the subscription.
     pub home: VenueNo,
@@ -49,7 +50,7 @@ impl FromStr for SubscriptionId {
 }
 
 /// Which events go where.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Target {
     /// The receiver's URL.
     pub url: String,
@@ -60,7 +61,7 @@ pub struct Target {
 }
 
 /// The encrypted parts of a subscription.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Secrets {
     /// The secret that signs webhooks, as `whsec_...`.
     pub current: Sealed,
@@ -71,7 +72,7 @@ pub struct Secrets {
 }
 
 /// A subscription that has no id yet.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct NewSubscription {
     /// See [`Subscription::target`].
     pub target: Target,
@@ -86,7 +87,7 @@ pub struct NewSubscription {
 }
 
 /// A subscription, as its home stores it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Subscription {
     /// The id.
     pub id: SubscriptionId,
@@ -128,21 +129,25 @@ impl Subscription {
 }
 
 /// Why a subscription gets no webhooks. Its events stay in the outbox. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum DisabledReason {
     /// Staff have disabled it.
+    #[wire(since = V3)]
     ByStaff = 0,
     /// The receiver responded with 410 Gone.
+    #[wire(since = V3)]
     Gone = 1,
     /// All attempts have failed for five days.
+    #[wire(since = V3)]
     Failing = 2,
 }
 
 /// A change of a subscription.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum SubscriptionChange {
     /// Replaces the fields that are not `None`.
+    #[wire(0, since = V3)]
     Edit {
         /// The receiver's URL.
         url: Option<String>,
@@ -156,6 +161,7 @@ pub enum SubscriptionChange {
         enabled: Option<bool>,
     },
     /// Sets a new secret.
+    #[wire(1, since = V3)]
     RotateSecret {
         /// The new secret.
         secret: Sealed,
@@ -163,6 +169,7 @@ pub enum SubscriptionChange {
         overlap_minutes: u32,
     },
     /// A relay disables the subscription. Has no effect if the subscription has changed since the relay read it.
+    #[wire(2, since = V3)]
     Disable {
         /// The reason.
         reason: DisabledReason,
@@ -171,6 +178,7 @@ pub enum SubscriptionChange {
     },
     /// Stores the same secrets, encrypted with a newer key of the operator. Has no effect if the subscription has
     /// changed since the router read it.
+    #[wire(3, since = V3)]
     Rekey {
         /// The secrets.
         secrets: Secrets,

@@ -2,7 +2,7 @@
 //! when it was closed.
 
 use crate::codec::CodecError;
-use crate::codec::wire::{Reader, Wire, Writer};
+use crate::codec::wire::{Layout, Reader, Wire, Writer};
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::state::{ROW_VERSION_2, Row, name_digest};
@@ -52,6 +52,8 @@ impl Drawer {
 }
 
 impl Wire for Drawer {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("Drawer");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.name);
         writer.put(&self.opened_at);

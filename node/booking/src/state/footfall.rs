@@ -1,6 +1,6 @@
 //! Footfall: how many people entered and left, by service day, hour and product.
 
-use crate::codec::wire::{wire_newtype, wire_struct};
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::state::Row;
@@ -17,13 +17,11 @@ pub(crate) struct FootfallId {
 }
 
 /// Entries and exits in one hour, by product.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct Footfall(pub(crate) Vec<ProductFootfall>);
 
-wire_newtype!(Footfall);
-
 /// Entries and exits of one product.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct ProductFootfall {
     /// Number of the product's id in [`VenueRow::names`](super::VenueRow::names).
     pub(crate) product: u16,
@@ -32,13 +30,6 @@ pub(crate) struct ProductFootfall {
     /// Tickets admitted for the first time.
     pub(crate) visitors: u32,
 }
-
-wire_struct!(ProductFootfall {
-    product,
-    entered,
-    left,
-    visitors
-});
 
 impl ProductFootfall {
     /// Counts of zero.

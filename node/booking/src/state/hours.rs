@@ -5,7 +5,7 @@
 //! A visit that covers only a part of a bucket would count in the whole bucket: that could cause refusals, but never
 //! overbooking.
 
-use crate::codec::wire::{wire_newtype, wire_struct};
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::rows::RowsError;
@@ -79,22 +79,18 @@ impl Span {
 }
 
 /// Places taken in one bucket.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct TakenPlaces {
     pub(crate) held: u32,
     pub(crate) confirmed: u32,
 }
 
-wire_struct!(TakenPlaces { held, confirmed });
-
 /// Places taken in the building during one hour.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct BuildingHour(pub(crate) Buckets<TakenPlaces>);
 
 /// One value for each bucket of an hour.
 pub(crate) type Buckets<T> = [T; BUCKETS_PER_HOUR];
-
-wire_newtype!(BuildingHour, GuideHour);
 
 impl BuildingHour {
     /// Places taken in a bucket of the hour.
@@ -136,7 +132,7 @@ impl Row for BuildingHour {
 }
 
 /// A product's tours in progress during one hour: its slots with at least one place taken.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct GuideHour(pub(crate) Buckets<u32>);
 
 impl GuideHour {

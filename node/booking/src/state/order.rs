@@ -2,7 +2,7 @@
 //! booking. Each booking that belongs to an order (a *leg*) has a link to it. An index lists the orders and legs that a
 //! worker has to continue, by due time.
 
-use crate::codec::wire::{wire_newtype, wire_struct};
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::orders::{Contact, ExchangeAnswer, Leg, OrderId, OrderRecord, TaskId};
@@ -34,10 +34,8 @@ impl Row for OrderRecord {
 }
 
 /// The buyer's contact. It has a row of its own, so that no reply contains it and it can be erased.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct ContactRow(pub(crate) Contact);
-
-wire_newtype!(ContactRow);
 
 impl Row for ContactRow {
     type Id = RecordId;
@@ -56,13 +54,11 @@ pub(crate) struct TaskRowId {
 }
 
 /// A row in the index of due orders and legs. All data is in its key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct TaskRow {
     /// Always 0: every value takes at least one byte.
     pub(crate) reserved: u8,
 }
-
-wire_struct!(TaskRow { reserved });
 
 impl Row for TaskRow {
     type Id = TaskRowId;
@@ -73,7 +69,7 @@ impl Row for TaskRow {
 }
 
 /// The link from a booking to its order.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct OrderLink {
     pub(crate) order: OrderId,
     /// Index of the leg in the order.
@@ -99,23 +95,9 @@ pub(crate) struct OrderLink {
     pub(crate) due: Option<Timestamp>,
 }
 
-wire_struct!(OrderLink {
-    order,
-    leg,
-    state,
-    cancelled,
-    refused,
-    cancelled_by_venue,
-    acknowledged,
-    cancel_when_finished,
-    last_exchange,
-    first_cancellation,
-    due
-});
-
 /// A leg's last answer to a request for an exchange. A request that arrives again gets it again. Otherwise the leg
 /// could exchange its places after the order has given the exchange up.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct LastExchange {
     /// Index of the exchange in the order.
     pub(crate) exchange: u16,
@@ -124,10 +106,3 @@ pub(crate) struct LastExchange {
     pub(crate) is_paid: bool,
     pub(crate) answer: ExchangeAnswer,
 }
-
-wire_struct!(LastExchange {
-    exchange,
-    nonce,
-    is_paid,
-    answer
-});

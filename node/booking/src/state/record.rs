@@ -5,7 +5,7 @@
 use smallvec::SmallVec;
 
 use crate::codec::CodecError;
-use crate::codec::wire::{Reader, Wire, Writer, wire_struct};
+use crate::codec::wire::{Layout, Reader, Wire, Writer};
 use crate::command::Channel;
 use crate::ids::{CommandKey, VenueNo};
 use crate::keys::Key;
@@ -75,15 +75,13 @@ pub(crate) struct Booking {
 }
 
 /// A cash payment for a booking.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Cash {
     /// Id of the drawer that received it.
     pub(crate) drawer: String,
     /// Amount in minor units, less refunds.
     pub(crate) amount: i64,
 }
-
-wire_struct!(Cash { drawer, amount });
 
 /// Lines that were exchanged for others, with their tickets. The tickets are void, except for those that the booking
 /// kept.
@@ -112,6 +110,8 @@ impl PastIssue {
 
 /// Encodes all fields except `kept`, which the second layout of the row appends after the other fields of the booking.
 impl Wire for PastIssue {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("PastIssue");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.nonce);
         writer.put(&self.first_serial);
@@ -135,6 +135,8 @@ impl Wire for PastIssue {
 pub(crate) type Lines = SmallVec<[Line; 2]>;
 
 impl Wire for Booking {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("Booking");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.secret);
         writer.put(&self.channel);
@@ -289,7 +291,7 @@ impl Booking {
 }
 
 /// A line as it was sold. Later catalogues do not change it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Line {
     /// Number of the product's id in [`VenueRow::names`](super::VenueRow::names).
     pub(crate) product: u16,
@@ -310,19 +312,6 @@ pub(crate) struct Line {
     /// Whether the line was cancelled individually, which freed its places.
     pub(crate) cancelled: bool,
 }
-
-wire_struct!(Line {
-    product,
-    unit,
-    start,
-    offset_minutes,
-    quantity,
-    pax,
-    unit_price,
-    total,
-    tax,
-    cancelled
-});
 
 impl Line {
     /// Number of places that the line takes, in the slot and in the building.
@@ -361,6 +350,8 @@ impl Record {
 }
 
 impl Wire for Record {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("Record");
+
     fn write(&self, writer: &mut Writer) {
         match self {
             Self::Booking(booking) => {

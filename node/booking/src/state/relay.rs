@@ -1,7 +1,7 @@
 //! The rows for relays: progress of sinks, subscriptions, mail templates, and the index of visits that have had no
 //! reminder.
 
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::{Key, Table};
 use crate::relay::{Attempt, MailTemplate, Progress, SinkId, Subscription, Undelivered};
@@ -36,13 +36,11 @@ impl Row for Progress {
 }
 
 /// The lists of a sink, which are too large to be read with each poll of its [`Progress`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct Deliveries {
     pub(crate) undelivered: Vec<Undelivered>,
     pub(crate) attempts: Vec<Attempt>,
 }
-
-wire_struct!(Deliveries { undelivered, attempts });
 
 impl Row for Deliveries {
     type Id = NamedId;
@@ -83,13 +81,11 @@ pub(crate) struct VisitId {
 
 /// A row in the index of visits that have had no reminder. All data is in its key. A cancellation does not remove it;
 /// the booking's own row decides whether the visit still takes place.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct VisitRow {
     /// Always 0: every value takes at least one byte.
     pub(crate) reserved: u8,
 }
-
-wire_struct!(VisitRow { reserved });
 
 impl Row for VisitRow {
     type Id = VisitId;

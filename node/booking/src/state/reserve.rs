@@ -2,7 +2,7 @@
 //! whether shards accept bookings) books there like a visitor, without taking places from anybody. It is one row of
 //! limited length, since probers that stop sending are removed.
 
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::keys::Key;
 use crate::state::Row;
 use crate::time::Timestamp;
@@ -11,7 +11,7 @@ use crate::time::Timestamp;
 pub(crate) const RESERVE_PLACES: usize = 64;
 
 /// A prober that was active recently.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Prober {
     pub(crate) prober: u64,
     /// Number of its latest round.
@@ -23,18 +23,10 @@ pub(crate) struct Prober {
 }
 
 /// The active probers, sorted by id.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct Reserve {
     pub(crate) probers: Vec<Prober>,
 }
-
-wire_struct!(Prober {
-    prober,
-    turn,
-    held,
-    last_seen
-});
-wire_struct!(Reserve { probers });
 
 impl Row for Reserve {
     type Id = ();

@@ -1,14 +1,14 @@
 //! The parts of a booking that only some sales have: goods, and the tax rates that invoices name.
 
 use crate::catalogue::GoodKind;
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::goods;
 use crate::state::{Booking, Catalogue};
 use crate::vouchers::GiftCardCode;
 
 /// What a booking stores about its sale besides the slot lines. A booking without goods at a venue without a seller has
 /// none.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct SaleDetails {
     pub(crate) goods: Vec<Good>,
     /// The tax rate of each current slot line when it was priced, in basis points. Empty if the venue had no seller.
@@ -17,14 +17,8 @@ pub(crate) struct SaleDetails {
     pub(crate) offset_minutes: i16,
 }
 
-wire_struct!(SaleDetails {
-    goods,
-    tax_rates,
-    offset_minutes
-});
-
 /// A goods line as it was sold. Later catalogues do not change it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Good {
     /// Number of the good's id in [`VenueRow::names`](super::VenueRow::names).
     pub(crate) good: u16,
@@ -48,21 +42,6 @@ pub(crate) struct Good {
     /// The code of a gift card, once it is sold.
     pub(crate) gift_card: Option<GiftCardCode>,
 }
-
-wire_struct!(Good {
-    good,
-    group,
-    name,
-    kind,
-    quantity,
-    unit_price,
-    total,
-    tax,
-    tax_basis_points,
-    cancelled,
-    valid_months,
-    gift_card
-});
 
 impl Booking {
     /// All goods, including cancelled ones.

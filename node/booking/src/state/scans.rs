@@ -2,14 +2,14 @@
 
 use crate::admission::{Direction, Judgement, Occupancy, RecordedScan, TicketTerms, judge};
 use crate::codec::CodecError;
-use crate::codec::wire::{Reader, Wire, Writer, wire_struct, wire_tag};
+use crate::codec::wire::{Layout, Reader, Wire, Writer};
 use crate::ids::{TicketId, VenueNo};
 use crate::keys::Key;
 use crate::state::{ROW_VERSION_2, Row, name_digest};
 use crate::time::{ServiceDay, Timestamp};
 
 /// A ticket's id without its secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Wire)]
 pub(crate) struct TicketNo {
     pub(crate) venue: VenueNo,
     /// The booking's sequence number.
@@ -26,8 +26,6 @@ impl From<TicketId> for TicketNo {
         }
     }
 }
-
-wire_struct!(TicketNo { venue, seq, number });
 
 /// All scans of a ticket, with the terms by which they are judged and the resulting passages.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,6 +44,8 @@ pub(crate) struct ScanHistory {
 }
 
 impl Wire for ScanHistory {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("ScanHistory");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.from);
         writer.put(&self.until);
@@ -87,6 +87,8 @@ impl Wire for ScanHistory {
 
 /// Encodes all fields except `occupancy`, which the second layout of a [`ScanHistory`] appends for all scans.
 impl Wire for RecordedScan {
+    const LAYOUT: &'static Layout = &Layout::Handwritten("RecordedScan");
+
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.device);
         writer.put(&self.device_seq);
@@ -107,13 +109,6 @@ impl Wire for RecordedScan {
         })
     }
 }
-
-wire_tag!(Occupancy {
-    Free,
-    Full,
-    Overruled,
-    Waived
-});
 
 impl ScanHistory {
     /// An empty history with the ticket's current terms.
@@ -147,7 +142,7 @@ impl ScanHistory {
 
 /// An accepted entry or exit, or an exit that was not scanned but must have happened, because the visitor entered
 /// again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Passage {
     /// Service day of the ticket.
     pub(crate) day: ServiceDay,
@@ -157,13 +152,6 @@ pub(crate) struct Passage {
     /// Whether it is the first entry with this ticket.
     pub(crate) new: bool,
 }
-
-wire_struct!(Passage {
-    day,
-    hour,
-    direction,
-    new
-});
 
 impl Row for ScanHistory {
     type Id = TicketNo;
@@ -195,7 +183,7 @@ impl DeviceScanId {
 }
 
 /// The scan for which a device used a scan number.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct DeviceScan {
     /// The id as scanned. The ticket may be unknown, or belong to another venue.
     pub(crate) ticket: TicketId,
@@ -203,12 +191,6 @@ pub(crate) struct DeviceScan {
     /// Whether the scan is in the ticket's history.
     pub(crate) counted: bool,
 }
-
-wire_struct!(DeviceScan {
-    ticket,
-    direction,
-    counted
-});
 
 impl Row for DeviceScan {
     type Id = DeviceScanId;

@@ -1,6 +1,6 @@
 //! Slots: the places of one product at one start time.
 
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::mutant::mutant;
@@ -17,7 +17,7 @@ pub(crate) struct SlotId {
 }
 
 /// A slot with its sales.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Slot {
     /// End of the time for entry.
     pub(crate) end: Timestamp,
@@ -44,20 +44,6 @@ pub(crate) struct Slot {
     /// Places sold.
     pub(crate) confirmed: u32,
 }
-
-wire_struct!(Slot {
-    end,
-    occupies_until,
-    day,
-    offset_minutes,
-    planned,
-    operator_capacity,
-    closed,
-    dropped,
-    lowered,
-    held,
-    confirmed,
-});
 
 impl Slot {
     /// Number of places.

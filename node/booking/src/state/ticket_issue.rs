@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::state::{Line, Lines};
 
 /// Consecutively numbered tickets of an earlier issue that the booking kept when it was rebooked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct KeptTickets {
     /// Index of the person with the first of these tickets, counted over all lines.
     pub(crate) person: u16,
@@ -20,14 +20,6 @@ pub(crate) struct KeptTickets {
     /// Nonce from which their secrets are derived.
     pub(crate) nonce: u64,
 }
-
-wire_struct!(KeptTickets {
-    person,
-    count,
-    number,
-    serial,
-    nonce
-});
 
 /// The lines of a booking at some point in time, and the data to derive their tickets.
 #[derive(Clone, Copy)]

@@ -1,19 +1,17 @@
 //! The keys that sign a venue's tickets.
 
-use crate::codec::wire::{wire_newtype, wire_struct};
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::state::Row;
 use crate::time::Timestamp;
 
 /// The signing keys of a venue, oldest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct TicketKeys(pub(crate) Vec<TicketKey>);
 
-wire_newtype!(TicketKeys);
-
 /// A signing key.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Wire)]
 pub(crate) struct TicketKey {
     /// Number within the venue, from 1.
     pub(crate) key: u16,
@@ -31,13 +29,6 @@ impl std::fmt::Debug for TicketKey {
             .finish_non_exhaustive()
     }
 }
-
-wire_struct!(TicketKey {
-    key,
-    seed,
-    created_at,
-    retired_at
-});
 
 impl TicketKeys {
     /// The newest active key, which signs tickets.

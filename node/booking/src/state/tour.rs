@@ -1,6 +1,6 @@
 //! Tours with a minimum size, listed by the time of their cutoff, with the bookings that may have to be cancelled.
 
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::state::Row;
@@ -17,15 +17,13 @@ pub(crate) struct TourId {
 }
 
 /// A tour with bookings.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Tour {
     /// Start of the tour's slot.
     pub(crate) start: Timestamp,
     /// Sequence numbers of bookings that have or had places in the tour, in the order in which they first got them.
     pub(crate) bookings: Vec<u64>,
 }
-
-wire_struct!(Tour { start, bookings });
 
 impl Row for Tour {
     type Id = TourId;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::catalogue::{ProductDefinition, VenueDefinition};
-use crate::codec::wire::{wire_newtype, wire_struct};
+use crate::codec::wire::Wire;
 use crate::goods;
 use crate::ids::VenueNo;
 use crate::keys::Key;
@@ -11,7 +11,7 @@ use crate::state::Row;
 use crate::time::{ServiceDay, Timestamp};
 
 /// The venue's id, currency and names, which are needed to show its bookings.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct VenueRow {
     /// Venue id.
     pub(crate) slug: String,
@@ -23,13 +23,6 @@ pub(crate) struct VenueRow {
     /// only grows.
     pub(crate) names: Vec<String>,
 }
-
-wire_struct!(VenueRow {
-    slug,
-    currency,
-    revision,
-    names
-});
 
 impl VenueRow {
     /// The name with this number.
@@ -47,10 +40,8 @@ impl Row for VenueRow {
 }
 
 /// The current definition.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct CatalogueRow(pub(crate) VenueDefinition);
-
-wire_newtype!(CatalogueRow);
 
 impl Row for CatalogueRow {
     type Id = VenueNo;
@@ -141,7 +132,7 @@ impl Catalogue {
 }
 
 /// The next numbers that a venue assigns, and the progress of its maintenance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct Counters {
     /// Sequence number of the next record.
     pub(crate) next_seq: u64,
@@ -171,21 +162,6 @@ pub(crate) struct Counters {
     pub(crate) next_audit: u64,
 }
 
-wire_struct!(Counters {
-    next_seq,
-    next_serial,
-    next_journal,
-    journal_hash,
-    next_event,
-    bookings,
-    window_from,
-    window_keys,
-    spilled_keys,
-    spills,
-    expired_through,
-    next_audit,
-});
-
 impl Default for Counters {
     fn default() -> Self {
         Self {
@@ -214,7 +190,7 @@ impl Row for Counters {
 }
 
 /// The last service day for which a product's slots are planned.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct PlanRow {
     /// Revision of the catalogue from which the slots were planned. If the catalogue has another revision, the plan is
     /// obsolete.
@@ -222,8 +198,6 @@ pub(crate) struct PlanRow {
     /// Last planned service day.
     pub(crate) through: ServiceDay,
 }
-
-wire_struct!(PlanRow { revision, through });
 
 impl Row for PlanRow {
     type Id = (VenueNo, u16);

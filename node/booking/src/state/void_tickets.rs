@@ -1,7 +1,7 @@
 //! Void tickets (cancelled or exchanged) by service day. Offline gates download this list, because the signature of a
 //! void ticket is still valid.
 
-use crate::codec::wire::wire_newtype;
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::keys::Key;
 use crate::state::Row;
@@ -17,10 +17,8 @@ pub(crate) struct VoidId {
 }
 
 /// Numbers of the void tickets, sorted.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct VoidTickets(pub(crate) Vec<u16>);
-
-wire_newtype!(VoidTickets);
 
 impl Row for VoidTickets {
     type Id = VoidId;

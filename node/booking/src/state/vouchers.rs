@@ -2,7 +2,7 @@
 
 use sha2::{Digest, Sha256};
 
-use crate::codec::wire::wire_struct;
+use crate::codec::wire::Wire;
 use crate::ids::{VenueNo, big_endian};
 use crate::keys::{Key, Table};
 use crate::state::{NamedId, RecordId, Row, name_digest};
@@ -25,12 +25,10 @@ impl Row for GiftCard {
 }
 
 /// The number of the gift card with a code.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 pub(crate) struct GiftCardNumber {
     pub(crate) number: u64,
 }
-
-wire_struct!(GiftCardNumber { number });
 
 impl Row for GiftCardNumber {
     type Id = GiftCardCode;
@@ -41,12 +39,10 @@ impl Row for GiftCardNumber {
 }
 
 /// Number of gift cards that a venue has issued.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct GiftCardCount {
     pub(crate) issued: u64,
 }
-
-wire_struct!(GiftCardCount { issued });
 
 impl Row for GiftCardCount {
     type Id = VenueNo;

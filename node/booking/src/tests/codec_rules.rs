@@ -3,10 +3,12 @@
 
 use crate::admission::{Admit, Direction};
 use crate::catalogue::VenueDefinition;
+use crate::codec::wire::{Reader, Wire, Writer};
 use crate::codec::{check_command, encode_command};
 use crate::command::{Channel, Command, HoldRequest, Operation, Payment, Rules};
 use crate::ids::{BookingId, TicketId, VenueNo};
 use crate::orders::OrderCommand;
+use crate::outcome::{BookingStatus, Refusal};
 use crate::relay::RelayCommand;
 
 /// A venue without any setting that came after the first release.
@@ -125,4 +127,66 @@ fn catalogues_with_newer_settings_need_newer_rules() {
         import(|venue| venue.storefront.cities = vec![Default::default()]),
     );
     assert_needs(Rules::V3, import(|venue| venue.storefront.address = Some("A".into())));
+}
+
+/// Stands for [`Operation`].
+#[derive(Debug, PartialEq, Wire)]
+enum Outer {
+    #[wire(0, since = V1)]
+    Old(Vec<Option<Box<Inner>>>),
+    #[wire(1, since = V2)]
+    Newer { inner: Inner },
+}
+
+/// Stands for a nested command that has gained a variant.
+#[derive(Debug, PartialEq, Wire)]
+enum Inner {
+    #[wire(0, since = V1)]
+    Old,
+    #[wire(7, since = V3)]
+    Newest(u16),
+}
+
+#[test]
+fn a_nested_variant_raises_the_version_of_the_whole_value() {
+    let list = |inners: [Inner; 2]| Outer::Old(inners.map(|inner| Some(Box::new(inner))).into());
+    for (value, rules) in [
+        (list([Inner::Old, Inner::Old]), Rules::V1),
+        (list([Inner::Newest(1), Inner::Old]), Rules::V3),
+        (Outer::Newer { inner: Inner::Old }, Rules::V2),
+        (
+            Outer::Newer {
+                inner: Inner::Newest(1),
+            },
+            Rules::V3,
+        ),
+    ] {
+        let mut writer = Writer::versioned(1, 0);
+        writer.put(&value);
+        let bytes = writer.finish();
+        let mut reader = Reader::versioned(1, &bytes).unwrap();
+        let mut skipper = reader.clone();
+        assert_eq!(reader.take::<Outer>().as_ref(), Ok(&value));
+        assert_eq!(Outer::skip(&mut skipper), Ok(()));
+        assert_eq!((reader.rules(), skipper.rules()), (rules, rules), "{value:?}");
+        assert_eq!((reader.end(), skipper.end()), (Ok(()), Ok(())));
+    }
+}
+
+/// `codec` runs this check on [`Command`] while it compiles.
+#[test]
+#[should_panic(expected = "`BookingStatus` is part of a command; add `since = VN`")]
+fn an_enum_without_versions_cannot_be_part_of_a_command() {
+    #[derive(Wire)]
+    enum Careless {
+        #[wire(0, since = V1)]
+        Set(Outer, Vec<(u8, Option<BookingStatus>)>),
+    }
+    Careless::LAYOUT.assert_versioned();
+}
+
+#[test]
+#[should_panic(expected = "call `Reader::needs`")]
+fn a_handwritten_layout_without_versions_cannot_be_part_of_a_command() {
+    <(Outer, Refusal)>::LAYOUT.assert_versioned();
 }

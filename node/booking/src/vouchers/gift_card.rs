@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
 use crate::ids::crockford::{ALPHABET, value};
 use crate::outcome::{Refusal, RefusalCode};
@@ -19,7 +20,7 @@ const CODE_LENGTH: usize = 16;
 
 /// The code of a gift card, which is all that is needed to spend it. Written in Crockford's base 32, as in
 /// `0003-7QK2-M9XA-4TFD`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 pub struct GiftCardCode {
     /// The venue that stores the card.
     pub venue: VenueNo,
@@ -96,7 +97,7 @@ impl FromStr for GiftCardCode {
 }
 
 /// Whether a gift card pays, apart from its balance and expiry. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Wire)]
 #[repr(u8)]
 pub enum GiftCardStatus {
     /// The card pays.
@@ -108,7 +109,7 @@ pub enum GiftCardStatus {
 }
 
 /// A gift card. Amounts are in minor units.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct GiftCard {
     /// Number at its venue, from 1. Staff use it instead of the code.
     pub number: u64,

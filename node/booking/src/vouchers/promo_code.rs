@@ -1,5 +1,6 @@
 //! A promo code, and the discount that it gives on each line of an order.
 
+use crate::codec::wire::Wire;
 use crate::ids::{SlotRef, VenueNo};
 use crate::money;
 use crate::mutant::mutant;
@@ -32,11 +33,13 @@ pub fn normalise_promo_code(text: &str) -> Option<String> {
 }
 
 /// How much a code takes off.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub enum Discount {
     /// A share of the price, from 1 to 10,000 basis points.
+    #[wire(0, since = V3)]
     Share(u32),
     /// An amount for the whole order, or the price of its lines if that is less.
+    #[wire(1, since = V3)]
     Amount {
         /// Amount in minor units.
         amount: i64,
@@ -46,7 +49,7 @@ pub enum Discount {
 }
 
 /// What a code takes off which lines. The terms of a code never change. They apply to places only, not to goods.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct DiscountTerms {
     /// How much.
     pub discount: Discount,
@@ -89,7 +92,7 @@ impl DiscountTerms {
 }
 
 /// A promo code.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct PromoCode {
     /// The code, as [`normalise_promo_code`] returns it.
     pub code: String,

@@ -1,0 +1,162 @@
+//! Writes the implementation of `Wire` for a checked declaration. Paths begin with `::rotunda_booking`, so that other
+//! crates can derive it too.
+//!
+//! `skip` is `#[inline]` so that it is only compiled where a command needs it. `LAYOUT` is a constant: it adds no code.
+
+use proc_macro2::TokenStream;
+use quote::{format_ident, quote};
+use syn::{Fields, Ident};
+
+use crate::declaration::{Declaration, Form, Variant, is_versioned};
+
+/// The parts in which structs and enums differ.
+struct Bodies {
+    layout: TokenStream,
+    write: TokenStream,
+    read: TokenStream,
+    /// `None`: skipping decodes the value.
+    skip: Option<TokenStream>,
+    /// Whether `write` and `read` are so small that other crates should inline them.
+    is_small: bool,
+}
+
+pub(crate) fn implementation(name: &Ident, declaration: &Declaration<'_>) -> TokenStream {
+    let Bodies {
+        layout,
+        write,
+        read,
+        skip,
+        is_small,
+    } = match declaration {
+        Declaration::Struct(fields) => of_struct(fields),
+        Declaration::Enum(variants) => of_enum(name, variants),
+    };
+    let inline = is_small.then(|| quote!(#[inline]));
+    let skip = skip.map(|skip| {
+        quote! {
+            #[inline]
+            fn skip(reader: &mut wire::Reader<'_>) -> ::core::result::Result<(), codec::CodecError> {
+                #skip
+                Ok(())
+            }
+        }
+    });
+    quote! {
+        const _: () = {
+            use ::rotunda_booking::codec::{self, wire};
+
+            #[automatically_derived]
+            impl wire::Wire for #name {
+                const LAYOUT: &'static wire::Layout = &#layout;
+                #inline
+                fn write(&self, writer: &mut wire::Writer) {
+                    #write
+                }
+                #inline
+                fn read(reader: &mut wire::Reader<'_>) -> ::core::result::Result<Self, codec::CodecError> {
+                    Ok(#read)
+                }
+                #skip
+            }
+        };
+    }
+}
+
+fn of_struct(fields: &Fields) -> Bodies {
+    let (members, layouts) = (fields.members(), layouts(fields));
+    Bodies {
+        layout: quote!(wire::Layout::Fields(#layouts)),
+        write: quote!(#(writer.put(&self.#members);)*),
+        read: read_fields(&quote!(Self), fields),
+        skip: Some(skip_fields(fields)),
+        is_small: fields.len() == 1,
+    }
+}
+
+fn of_enum(name: &Ident, variants: &[Variant<'_>]) -> Bodies {
+    let has_fields = variants
+        .iter()
+        .any(|variant| !variant.fields.is_empty() || variant.with.is_some());
+    let (mut layouts_of_forms, mut writes, mut reads, mut skips) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    for Variant {
+        name,
+        fields,
+        forms,
+        with,
+    } in variants
+    {
+        let values: Vec<_> = (0..fields.len()).map(|index| format_ident!("field{index}")).collect();
+        let members = fields.members();
+        let variant = quote!(Self::#name { #(#members: #values),* });
+        let numbers = forms.iter().map(|form| form.number);
+        writes.push(match with {
+            Some(with) => quote!(#variant => #with::write(writer, [#(#numbers),*], #(#values),*),),
+            None if has_fields => quote!(#variant => { #(writer.put(&#numbers);)* #(writer.put(#values);)* }),
+            None => quote!(#variant => #(#numbers)*,),
+        });
+        for (form, Form { number, since }) in forms.iter().enumerate() {
+            // Every reader begins with the first version.
+            let needs = since.as_ref().filter(|since| *since != "V1");
+            let needs = needs.map(|since| quote!(reader.needs(::rotunda_booking::command::Rules::#since);));
+            let (read, skip) = match with {
+                Some(with) => (
+                    quote!(let (#(#values),*) = #with::read(reader, #form)?; #variant),
+                    quote!(#with::read(reader, #form)?;),
+                ),
+                None => (read_fields(&quote!(Self::#name), fields), skip_fields(fields)),
+            };
+            reads.push(quote!(#number => { #needs #read }));
+            skips.push(quote!(#number => { #needs #skip }));
+            let (fields, is_handwritten) = (layouts(fields), with.is_some());
+            layouts_of_forms.push(quote! {
+                wire::Variant { number: #number, fields: #fields, is_handwritten: #is_handwritten }
+            });
+        }
+    }
+    let what = name.to_string();
+    let by_number = |arms: &[TokenStream]| {
+        quote! {
+            match reader.take::<u8>()? {
+                #(#arms)*
+                _ => return Err(codec::CodecError::Value { what: #what }),
+            }
+        }
+    };
+    let unversioned = if is_versioned(variants) {
+        quote!(None)
+    } else {
+        let message = format!("`{name}` is part of a command; add `since = VN` to `#[wire(..)]` on each variant");
+        quote!(Some(#message))
+    };
+    let write = quote!(match self { #(#writes)* });
+    Bodies {
+        layout: quote! {
+            wire::Layout::Enum { name: #what, variants: &[#(#layouts_of_forms),*], unversioned: #unversioned }
+        },
+        write: if has_fields {
+            write
+        } else {
+            quote!(writer.put(&#write);)
+        },
+        read: by_number(&reads),
+        // Only commands are skipped.
+        skip: (has_fields && is_versioned(variants)).then(|| by_number(&skips)),
+        is_small: !has_fields,
+    }
+}
+
+/// Rust evaluates the fields of a struct expression in the order in which they are written.
+fn read_fields(constructor: &TokenStream, fields: &Fields) -> TokenStream {
+    let members = fields.members();
+    quote!(#constructor { #(#members: reader.take()?),* })
+}
+
+fn skip_fields(fields: &Fields) -> TokenStream {
+    let types = fields.iter().map(|field| &field.ty);
+    quote!(#(<#types as wire::Wire>::skip(reader)?;)*)
+}
+
+fn layouts(fields: &Fields) -> TokenStream {
+    let types = fields.iter().map(|field| &field.ty);
+    quote!(&[#(<#types as wire::Wire>::LAYOUT),*])
+}

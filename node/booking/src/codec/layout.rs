@@ -1,0 +1,81 @@
+//! Describes the layout of a type as a constant. The compiler uses it to check that every part of a command states its
+//! version, and tests use it to generate values. Encoding and decoding do not use it.
+
+/// The shape of a type's bytes.
+#[derive(Debug)]
+pub enum Layout {
+    /// An integer of this many bytes.
+    Integer(usize),
+    /// The byte 0 or 1.
+    Flag,
+    /// A length and UTF-8.
+    Text,
+    /// A flag, and the value if the flag is set.
+    Optional(&'static Layout),
+    /// A length and the elements.
+    List(&'static Layout),
+    /// This many elements.
+    Array(usize, &'static Layout),
+    /// The fields of a struct or a tuple.
+    Fields(&'static [&'static Layout]),
+    /// The number of a variant, and its fields.
+    Enum {
+        /// Name of the type.
+        name: &'static str,
+        /// One for each number.
+        variants: &'static [Variant],
+        /// If the variants state no versions: the compile error in case the type is part of a command.
+        unversioned: Option<&'static str>,
+    },
+    /// The irregular layout of the type with this name. It cannot be part of a command.
+    Handwritten(&'static str),
+    /// Like [`Layout::Handwritten`], but the type reports its version with [`super::wire::Reader::needs`], so it can be
+    /// part of a command.
+    HandwrittenWithVersions(&'static str),
+}
+
+/// One number of an enum.
+#[derive(Debug)]
+pub struct Variant {
+    /// The first byte.
+    pub number: u8,
+    /// The declared fields.
+    pub fields: &'static [&'static Layout],
+    /// Whether the bytes after the number may differ from `fields`.
+    pub is_handwritten: bool,
+}
+
+impl Layout {
+    /// Checks that every enum within the layout states the versions of its variants.
+    ///
+    /// # Panics
+    /// If one does not. In a constant, that is a compile error.
+    pub(crate) const fn assert_versioned(&self) {
+        match self {
+            Self::Integer(_) | Self::Flag | Self::Text | Self::HandwrittenWithVersions(_) => {}
+            Self::Optional(inner) | Self::List(inner) | Self::Array(_, inner) => inner.assert_versioned(),
+            Self::Fields(fields) => {
+                let mut rest = *fields;
+                while let [field, others @ ..] = rest {
+                    field.assert_versioned();
+                    rest = others;
+                }
+            }
+            Self::Enum {
+                unversioned: Some(error),
+                ..
+            } => panic!("{}", *error),
+            Self::Enum { variants, .. } => {
+                let mut rest = *variants;
+                while let [variant, others @ ..] = rest {
+                    Self::Fields(variant.fields).assert_versioned();
+                    rest = others;
+                }
+            }
+            Self::Handwritten(_) => panic!(
+                "a handwritten layout is part of a command; call `Reader::needs` in its `read`, and declare it as \
+                 `Layout::HandwrittenWithVersions`"
+            ),
+        }
+    }
+}
