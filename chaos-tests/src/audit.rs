@@ -15,12 +15,13 @@ use std::time::Instant;
 use rotunda_protocol::client::LogEntry;
 
 pub use self::collector::{LogCollector, RunningCollector};
+use rotunda_history::History;
+use rotunda_history::invariants::{self, Ruling, Verdict};
+use rotunda_history::lines::{Header, LogDigest, LogLine, StateHash, VERSION};
+use rotunda_history::reader::SavedHistory;
+use rotunda_history::text::Digest;
+
 use crate::cluster::Cluster;
-use crate::history::History;
-use crate::history::lines::{Header, LogDigest, LogLine, StateHash, VERSION};
-use crate::history::reader::SavedHistory;
-use crate::history::text::Digest;
-use crate::invariants::{self, Ruling, Verdict};
 use crate::wait;
 
 /// Maximum number of findings that are shown: the first ones are the most useful.

@@ -28,10 +28,11 @@ pub use self::builder::{Builder, TIMING};
 pub use self::internal_tls::InternalTls;
 pub use self::metrics_page::{metric, metrics_page};
 pub use self::resizing::OPERATOR;
+use rotunda_history::visitors::Venues;
+
 use crate::audit::RunningCollector;
 use crate::disk::SmallDisk;
 use crate::faults::FaultControl;
-use crate::history::visitors::Venues;
 use crate::lab::network::Network;
 use crate::lab::volume::Volume;
 use crate::process::Process;

@@ -1,16 +1,14 @@
-//! The subcommands of `rotunda-chaos`, one module each, with their arguments.
+//! The subcommands of `rotunda-chaos`, one module each, with their arguments. Those of the simulator are in
+//! [`rotunda_sim::command`].
 
 pub(crate) mod check;
 pub(crate) mod mutants;
 pub(crate) mod run;
 mod run_table;
-pub(crate) mod scale;
-pub(crate) mod shrink;
-pub(crate) mod simulate;
 mod table;
 mod verdicts;
 
-use clap::{Parser, Subcommand, ValueEnum};
+use clap::{Parser, Subcommand};
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -34,20 +32,8 @@ pub(crate) enum Command {
     Check(check::CheckArguments),
     /// Start a cluster of real processes, inject faults, and check the invariants.
     Run(run::RunArguments),
-    /// Simulate whole clusters with random faults, and check the invariants.
-    Simulate(simulate::SimulateArguments),
-    /// Simulate a cluster that grows to 100 nodes, and measure how fast its shard map spreads.
-    Scale(scale::ScaleArguments),
-    /// Find the smallest scenario that still fails like a given seed.
-    Shrink(shrink::ShrinkArguments),
+    #[command(flatten)]
+    Simulator(rotunda_sim::command::Command),
     /// Test the simulator: turn on seeded bugs, one at a time, and check that it finds each.
     Mutants(mutants::MutantsArguments),
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Output {
-    /// Tables for people.
-    Table,
-    /// JSON for programs.
-    Json,
 }

@@ -18,9 +18,7 @@ fn main() -> ExitCode {
     match command::Arguments::parse().command {
         command::Command::Check(arguments) => command::check::run(&arguments),
         command::Command::Run(arguments) => command::run::run(&arguments),
-        command::Command::Simulate(arguments) => command::simulate::run(&arguments),
-        command::Command::Scale(arguments) => command::scale::run(&arguments),
-        command::Command::Shrink(arguments) => command::shrink::run(&arguments),
+        command::Command::Simulator(command) => command.run(),
         command::Command::Mutants(arguments) => command::mutants::run(&arguments),
     }
 }

@@ -7,7 +7,7 @@
 
 pub use rotunda_mutant::{Mutant, is_on, switch_on};
 
-use crate::sim::faults::FaultKind;
+use rotunda_history::faults::FaultKind;
 
 /// A seeded bug, and how to find it.
 #[derive(Clone, Copy, Debug)]
@@ -37,13 +37,13 @@ impl Seeded {
         }
     }
 
-    /// Whether the search needs replicas that move: see [`Plan::elasticity`](crate::sim::plan::Plan::elasticity).
+    /// Whether the search needs replicas that move: see [`Plan::elasticity`](rotunda_sim::plan::Plan::elasticity).
     #[must_use]
     pub fn needs_changes(&self) -> bool {
         (Mutant::StepWithStaleMap..=Mutant::ResumeSkipsRows).contains(&self.mutant)
     }
 
-    /// Whether the search needs vouchers and invoices: see [`Plan::commerce`](crate::sim::plan::Plan::commerce).
+    /// Whether the search needs vouchers and invoices: see [`Plan::commerce`](rotunda_sim::plan::Plan::commerce).
     #[must_use]
     pub fn needs_commerce(&self) -> bool {
         ["voucher", "debit", "invoices"]

@@ -17,8 +17,10 @@ use tokio::time::Instant;
 pub use self::books::{Books, BooksReport, SETTLE_TIMEOUT};
 pub use self::crowd::Crowd;
 pub use self::vouchers::Vouchers;
+use rotunda_history::answers::Answer;
+
 use crate::payment_provider::{Attempt, PaymentPage};
-use crate::visitor::{Answer, Request, Visitor};
+use crate::visitor::{Request, Visitor};
 use crate::wait;
 
 /// The combined ticket of the sample network that buyers order.

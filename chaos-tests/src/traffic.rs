@@ -11,12 +11,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use jiff::{Timestamp, ToSpan as _};
+use rotunda_history::answers::{Answer, CompletedRequest};
+use rotunda_history::lines::OpKind;
+use rotunda_history::{CommandKind, History, Read, Record, Recorder, RejectedRequest, Replay};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
-use crate::history::lines::OpKind;
-use crate::history::{CommandKind, History, Read, Record, Recorder, RejectedRequest, Replay};
-use crate::visitor::{Answer, CompletedRequest, Request, Visitor};
+use crate::visitor::{Request, Visitor};
 
 /// Pause between the steps of a visitor in milliseconds: sixty visitors keep two cores busy without overloading them.
 const THINK_TIME_MS: std::ops::Range<u64> = 10..120;
@@ -312,7 +313,7 @@ pub async fn exceed_quota(url: &str, address: &str, offer: &Offer, count: usize,
             }),
             _ => {
                 let settled = CompletedRequest {
-                    fate: crate::visitor::Fate::Answered(answer),
+                    fate: rotunda_history::answers::Fate::Answered(answer),
                     attempts: 1,
                     invoked,
                     returned: std::time::Instant::now(),

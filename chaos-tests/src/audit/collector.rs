@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rotunda_history::lines::{LogLine, StateHash};
+use rotunda_history::reader::SavedHistory;
+use rotunda_history::text::Digest;
 use rotunda_protocol::client::{ClusterClient, LogEntry};
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
-
-use crate::history::lines::{LogLine, StateHash};
-use crate::history::reader::SavedHistory;
-use crate::history::text::Digest;
 
 /// How long a replica may take to return a page of its log, or its status.
 const TIMEOUT: Duration = Duration::from_millis(500);

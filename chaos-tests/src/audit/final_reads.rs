@@ -10,12 +10,12 @@ use std::time::Duration;
 use futures::{StreamExt, TryStreamExt};
 use rotunda_booking::ids::BookingId;
 use rotunda_booking::query::{Answer, Query};
+use rotunda_history::invariants::Evidence;
+use rotunda_history::lines::{FinalBooking, LogLine, Op};
+use rotunda_history::reader::SavedHistory;
 use rotunda_protocol::client::{ClusterClient, LogEntry};
 use tokio::time::Instant;
 
-use crate::history::lines::{FinalBooking, LogLine, Op};
-use crate::history::reader::SavedHistory;
-use crate::invariants::Evidence;
 use crate::wait;
 
 /// Timeout of a query, and of a transfer of leadership.

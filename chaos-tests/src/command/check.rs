@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use rotunda_chaos::history::reader::{SavedHistory, Unreadable};
-use rotunda_chaos::invariants::{self, Verdict, is_sound};
 use rotunda_chaos::report::html;
+use rotunda_history::invariants::{self, Verdict, is_sound};
+use rotunda_history::reader::{SavedHistory, Unreadable};
+use rotunda_sim::command::Output;
 use serde_json::json;
 
-use super::{Output, table, verdicts};
+use super::{table, verdicts};
 
 #[derive(Args, Debug)]
 #[command(

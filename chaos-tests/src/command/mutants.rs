@@ -5,8 +5,7 @@
 //! Only builds with the feature `mutants` contain the bugs. Other builds print how to create one.
 
 use clap::Args;
-
-use super::Output;
+use rotunda_sim::command::Output;
 
 #[cfg(feature = "mutants")]
 mod hunt;
@@ -24,7 +23,7 @@ pub(crate) struct MutantsArguments {
     #[arg(long, value_delimiter = ',', value_name = "NAME")]
     only: Vec<String>,
     /// Range of seeds to try, both ends included.
-    #[arg(long, default_value = "1..1000", value_name = "A..B", value_parser = super::simulate::range)]
+    #[arg(long, default_value = "1..1000", value_name = "A..B", value_parser = rotunda_sim::command::simulate::range)]
     seeds: (u64, u64),
     /// Time limit for each bug, in seconds.
     #[arg(long, default_value_t = 300, value_name = "SECONDS")]

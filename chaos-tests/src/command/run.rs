@@ -12,9 +12,10 @@ use rotunda_chaos::lab::leftovers;
 use rotunda_chaos::scenarios::attach::{self, Attach};
 use rotunda_chaos::scenarios::run::{self as cluster_run, Outcome, Plan};
 use rotunda_chaos::scenarios::{ALL, Scenario};
+use rotunda_sim::command::Output;
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::{Output, run_table};
+use super::run_table;
 
 /// The exit code that a shell reports for a process that ctrl-C ended.
 const EXIT_INTERRUPTED: u8 = 130;
@@ -292,7 +293,7 @@ async fn run_attached(arguments: &RunArguments, router_url: &str) -> ExitCode {
                 Output::Table => print!("{}", run_table::attached(&attach, &outcome)),
                 Output::Json => println!("{:#}", run_table::attached_json(&attach, &outcome)),
             }
-            if rotunda_chaos::invariants::is_sound(&outcome.verdicts) {
+            if rotunda_history::invariants::is_sound(&outcome.verdicts) {
                 ExitCode::SUCCESS
             } else {
                 ExitCode::from(1)

@@ -3,12 +3,12 @@
 use std::fmt::Write as _;
 
 use comfy_table::{Cell, Table};
-use rotunda_chaos::invariants::Verdict;
 use rotunda_chaos::lab::capabilities::Capabilities;
 use rotunda_chaos::scenarios::attach::{Attach, AttachOutcome};
 use rotunda_chaos::scenarios::history_file::RequestCounts;
 use rotunda_chaos::scenarios::run::{Outcome, unmet_needs};
 use rotunda_chaos::scenarios::{ALL, Scenario};
+use rotunda_history::invariants::Verdict;
 use serde_json::{Value, json};
 
 use super::verdicts;
@@ -201,7 +201,7 @@ pub(crate) fn attached(attach: &Attach, outcome: &AttachOutcome) -> String {
 /// The result of an attached run as JSON.
 pub(crate) fn attached_json(attach: &Attach, outcome: &AttachOutcome) -> Value {
     json!({
-        "sound": rotunda_chaos::invariants::is_sound(&outcome.verdicts),
+        "sound": rotunda_history::invariants::is_sound(&outcome.verdicts),
         "attached_to": attach.router_url,
         "folder": attach.folder,
         "command": attach.command,

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 
 use comfy_table::Cell;
-use rotunda_chaos::history::reader::SavedHistory;
-use rotunda_chaos::invariants::{Verdict, is_sound};
+use rotunda_history::invariants::{Verdict, is_sound};
+use rotunda_history::reader::SavedHistory;
 
 use super::verdicts;
 
@@ -55,7 +55,7 @@ fn heading(saved: &SavedHistory) -> String {
         saved
             .faults
             .iter()
-            .filter(|fault| fault.phase == rotunda_chaos::history::lines::Phase::Begin)
+            .filter(|fault| fault.phase == rotunda_history::lines::Phase::Begin)
             .count(),
         saved.ended_ns() / 1_000_000_000
     )

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::io::IsTerminal as _;
 
 use comfy_table::{Cell, Color, ContentArrangement, Table, presets};
-use rotunda_chaos::invariants::{Ruling, Verdict};
+use rotunda_history::invariants::{Ruling, Verdict};
 use serde_json::{Map, Value, json};
 
 /// Findings shown for each invariant. `--output json` and the HTML page have more.

@@ -1,10 +1,10 @@
 //! The gift cards and the promo code that a crowd of buyers competes for, and the staff who issue new ones.
 
 use parking_lot::Mutex;
+use rotunda_history::answers::Answer;
 use serde_json::{Value, json};
 
 use super::{Buyer, PlacedOrder, VENUES, text};
-use crate::visitor::Answer;
 
 /// Value of a gift card, in cents. It pays for two or three orders, and for a part of one more.
 const CARD_VALUE: i64 = 7_777;

@@ -4,18 +4,19 @@
 //! Charts are inline SVG that stretches with the page. All text is HTML beside them, so that it stays readable on a
 //! phone. Colours are variables with a second set for dark mode.
 
-pub(crate) mod chart;
+pub mod chart;
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 
+use rotunda_history::invariants::{Finding, Ruling, Verdict, is_sound};
+use rotunda_history::lines::Phase;
+use rotunda_history::reader::SavedHistory;
+
 use super::timeline::Timeline;
-use crate::history::lines::Phase;
-use crate::history::reader::SavedHistory;
-use crate::invariants::{Finding, Ruling, Verdict, is_sound};
 
 /// Text that is escaped for HTML.
-pub(crate) struct Escaped<'a>(pub(crate) &'a str);
+pub struct Escaped<'a>(pub &'a str);
 
 impl fmt::Display for Escaped<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -62,7 +63,7 @@ fn write(page: &mut String, saved: &SavedHistory, verdicts: &[Verdict]) -> fmt::
 }
 
 /// Writes the start of a page, up to its content.
-pub(crate) fn begin(page: &mut String, name: &str) -> fmt::Result {
+pub fn begin(page: &mut String, name: &str) -> fmt::Result {
     write!(
         page,
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\" />\n\
@@ -74,7 +75,7 @@ pub(crate) fn begin(page: &mut String, name: &str) -> fmt::Result {
 }
 
 /// Writes the end of a page.
-pub(crate) fn end(page: &mut String) {
+pub fn end(page: &mut String) {
     page.push_str("</main>\n</body>\n</html>\n");
 }
 
@@ -132,7 +133,7 @@ fn tiles_of(page: &mut String, saved: &SavedHistory, timeline: &Timeline) -> fmt
 }
 
 /// Writes the key figures.
-pub(crate) fn tiles(page: &mut String, tiles: &[(&str, String)]) -> fmt::Result {
+pub fn tiles(page: &mut String, tiles: &[(&str, String)]) -> fmt::Result {
     page.push_str("<dl class=\"tiles\">\n");
     for (name, value) in tiles {
         writeln!(page, "<div><dt>{name}</dt><dd>{}</dd></div>", Escaped(value))?;
@@ -219,7 +220,7 @@ fn environment(page: &mut String, saved: &SavedHistory) -> fmt::Result {
 }
 
 /// Writes the command that repeats the run, and the environment.
-pub(crate) fn repeat(page: &mut String, command: &str, environment: &BTreeMap<String, String>) -> fmt::Result {
+pub fn repeat(page: &mut String, command: &str, environment: &BTreeMap<String, String>) -> fmt::Result {
     page.push_str("<section>\n<h2>Command that repeats the run</h2>\n");
     if command.is_empty() {
         page.push_str("<p>The history does not contain it.</p>\n");

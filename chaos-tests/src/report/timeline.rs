@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::lines::{Healing, OpOutcome, Phase};
-use crate::history::reader::SavedHistory;
+use rotunda_history::lines::{Healing, OpOutcome, Phase};
+use rotunda_history::reader::SavedHistory;
 
 /// Number of columns: each is a few pixels wide on a screen, and at least one pixel on a phone.
 const COLUMNS: u64 = 120;

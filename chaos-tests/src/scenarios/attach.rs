@@ -9,6 +9,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use rotunda_history::Recorder;
+use rotunda_history::invariants::{self, Verdict};
+use rotunda_history::lines::{Header, VERSION};
+use rotunda_history::reader::SavedHistory;
+use rotunda_history::visitors::Venues;
 use rotunda_protocol::client::{ClientConfig, ClusterClient};
 use rotunda_protocol::dial::{Secured, Tcp};
 use rotunda_tls::files::Files;
@@ -17,11 +22,6 @@ use tokio::time::Instant;
 
 use super::history_file::{HistoryFile, RequestCounts};
 use crate::audit::LogCollector;
-use crate::history::Recorder;
-use crate::history::lines::{Header, VERSION};
-use crate::history::reader::SavedHistory;
-use crate::history::visitors::Venues;
-use crate::invariants::{self, Verdict};
 use crate::report::html;
 use crate::traffic::{self, Behaviour, Traffic, day};
 use crate::visitor::{Request, Visitor};

@@ -4,10 +4,11 @@
 
 use std::time::{Duration, Instant};
 
+use rotunda_history::Recorder;
+
 use super::fault::Fault;
 use super::nemesis::Nemesis;
 use super::run::Plan;
-use crate::history::Recorder;
 use crate::paid_orders::Crowd;
 use crate::traffic::Offer;
 use crate::wait::{self, TIMEOUT};

@@ -3,10 +3,11 @@
 use std::fmt;
 use std::time::Duration;
 
+use rotunda_history::faults::FaultKind;
+
 use super::damage::DataPart;
 use crate::lab::capabilities::Capability;
 use crate::lab::network::Host;
-use crate::sim::faults::FaultKind;
 
 /// A fault with its target.
 #[derive(Clone, Debug, PartialEq, Eq)]

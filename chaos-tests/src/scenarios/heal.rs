@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use rotunda_booking::ids::{BookingId, VenueNo};
+use rotunda_history::lines::Healing;
 
 use super::history_file::HistoryFile;
 use super::nemesis::Nemesis;
-use crate::history::lines::Healing;
 use crate::visitor::{Request, Visitor};
 
 /// How soon after the last fault every shard has to serve.

@@ -7,12 +7,11 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use parking_lot::Mutex;
-
-use crate::history::lines::{Header, Heal, Healing, Line};
-use crate::history::reader::SavedHistory;
-use crate::history::visitors::Venues;
-use crate::history::writer::Writer;
-use crate::history::{History, Recorder};
+use rotunda_history::lines::{Header, Heal, Healing, Line};
+use rotunda_history::reader::SavedHistory;
+use rotunda_history::visitors::Venues;
+use rotunda_history::writer::Writer;
+use rotunda_history::{History, Recorder};
 
 /// The history file of a run. Clones write into the same file.
 #[derive(Clone, Debug)]
@@ -88,7 +87,7 @@ impl HistoryFile {
                 let counts = &mut self.inner.lock().counts;
                 counts.requests += 1;
                 counts.attempts += u64::from(op.attempts);
-                counts.unknown += u64::from(op.outcome == crate::history::lines::OpOutcome::Unknown);
+                counts.unknown += u64::from(op.outcome == rotunda_history::lines::OpOutcome::Unknown);
             }
             self.write(&Line::Op(op));
         }

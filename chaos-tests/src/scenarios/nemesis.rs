@@ -8,13 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
+use rotunda_history::Recorder;
+use rotunda_history::lines::{self, Line, Phase};
+
 use super::damage::Damage;
 use super::fault::Fault;
 use super::history_file::HistoryFile;
 use super::storm::RetryStorm;
 use crate::cluster::Cluster;
-use crate::history::Recorder;
-use crate::history::lines::{self, Line, Phase};
 use crate::lab::capabilities::Capabilities;
 use crate::lab::network::{Host, Rule};
 use crate::lab::proxy::{LinkFault, Proxy};

@@ -2,11 +2,11 @@
 
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::Timestamp as LogTime;
+use rotunda_history::documents::{self, SeenDocument};
+use rotunda_history::lines::{BookedPayment, Line};
 
 use super::context::ScenarioContext;
 use super::history_file::HistoryFile;
-use crate::history::documents::{self, SeenDocument};
-use crate::history::lines::{BookedPayment, Line};
 use crate::paid_orders::SETTLE_TIMEOUT;
 use crate::wait;
 

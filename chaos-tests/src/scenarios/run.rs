@@ -12,6 +12,11 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use jiff::Timestamp;
+use rotunda_history::Recorder;
+use rotunda_history::invariants::{self, Verdict, is_sound};
+use rotunda_history::lines::{Header, VERSION};
+use rotunda_history::reader::SavedHistory;
+use rotunda_history::visitors::Venues;
 use tokio::task::JoinHandle;
 
 use super::context::ScenarioContext;
@@ -22,11 +27,6 @@ use super::{Scenario, cycles, grow_and_shrink, heal, lose_a_zone, random, record
 use crate::audit;
 use crate::balancer::Balancer;
 use crate::cluster::{Cluster, MERIDIAN, TIMING};
-use crate::history::Recorder;
-use crate::history::lines::{Header, VERSION};
-use crate::history::reader::SavedHistory;
-use crate::history::visitors::Venues;
-use crate::invariants::{self, Verdict, is_sound};
 use crate::lab::capabilities::{Capabilities, Capability};
 use crate::paid_orders::{Buyer, Crowd, Vouchers};
 use crate::payment_provider::{PaymentProvider, UNLIMITED};

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::future::join_all;
+use rotunda_history::{CommandKind, Record, Recorder, Replay};
 use tokio::task::JoinHandle;
 
-use crate::history::{CommandKind, Record, Recorder, Replay};
 use crate::traffic::{Offer, exceed_quota};
 use crate::visitor::{Request, Visitor};
 

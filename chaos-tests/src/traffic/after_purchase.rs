@@ -2,11 +2,12 @@
 //! enter, their tickets are first scanned at offline gates, which upload their scans later, some of them several times
 //! and in random order. Then an online gate asks the cluster whether to admit them.
 
+use rotunda_history::answers::Answer;
+use rotunda_history::{CommandKind, Record};
 use serde_json::{Value, json};
 
 use super::{Offer, VisitorSession, text};
-use crate::history::{CommandKind, Record};
-use crate::visitor::{Answer, Request, Visitor};
+use crate::visitor::{Request, Visitor};
 
 impl VisitorSession {
     /// Confirms a hold. Returns the booking if that succeeds.

@@ -6,8 +6,8 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-use rotunda_chaos::history::reader::SavedHistory;
-use rotunda_chaos::model_cluster::{Plan, history};
+use rotunda_history::model_cluster::{Plan, history};
+use rotunda_history::reader::SavedHistory;
 use tempfile::TempDir;
 
 /// Runs the command on a history in a file.
@@ -56,7 +56,7 @@ fn a_sound_history_exits_with_0_and_writes_a_page() {
 #[test]
 fn a_history_that_violates_an_invariant_exits_with_1_and_names_the_line() {
     let mut saved = sound();
-    let hold = |op: &&mut rotunda_chaos::history::lines::Op| op.index.is_some() && !op.op.is_read() && op.code() == "";
+    let hold = |op: &&mut rotunda_history::lines::Op| op.index.is_some() && !op.op.is_read() && op.code() == "";
     let number = {
         let op = saved.operations.iter_mut().find(hold).unwrap();
         op.command.as_mut().unwrap().0[0] ^= 1;

@@ -3,9 +3,10 @@
 
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::cluster::{Cluster, MERIDIAN};
-use rotunda_chaos::history::{CommandKind, History, Record, RejectedRequest, Replay};
 use rotunda_chaos::traffic::{self, Offer};
-use rotunda_chaos::visitor::{Answer, Fate, Visitor};
+use rotunda_chaos::visitor::Visitor;
+use rotunda_history::answers::{Answer, Fate};
+use rotunda_history::{CommandKind, History, Record, RejectedRequest, Replay};
 
 use crate::day;
 

@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use rotunda_chaos::cluster::{Builder, Cluster, MERIDIAN, metric};
-use rotunda_chaos::history::{CommandKind, History};
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::traffic::{Behaviour, Traffic};
 use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::{binaries, ports, wait};
+use rotunda_history::{CommandKind, History};
 use rotunda_node::budget::Budget;
 use rotunda_node::raft::machine::{AppliedProgress, BookingMachine};
 use rotunda_raft_storage::{GroupId, Identity, Store, StoreConfig};

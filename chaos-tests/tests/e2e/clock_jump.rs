@@ -7,11 +7,12 @@ use jiff::Timestamp;
 use rotunda_booking::codec;
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::cluster::{Cluster, metric};
-use rotunda_chaos::history::{CommandKind, Record, Recorder};
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::traffic::{Behaviour, Offer, Traffic};
-use rotunda_chaos::visitor::{Answer, Request, Visitor};
+use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::wait;
+use rotunda_history::answers::Answer;
+use rotunda_history::{CommandKind, Record, Recorder};
 
 use crate::failover::until_sold;
 use crate::{HOT_VENUE, fault_library, has_fault_library, selling_cluster_of};

@@ -10,8 +10,9 @@ use std::time::Duration;
 use jiff::Timestamp;
 use reqwest::Method;
 use rotunda_chaos::cluster::{Cluster, http};
-use rotunda_chaos::visitor::{Answer, Request, Visitor};
+use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::wait;
+use rotunda_history::answers::Answer;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 

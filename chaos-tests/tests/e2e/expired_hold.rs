@@ -4,9 +4,9 @@
 
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::cluster::Cluster;
-use rotunda_chaos::history::CommandKind;
 use rotunda_chaos::visitor::Request;
 use rotunda_chaos::wait;
+use rotunda_history::CommandKind;
 
 use crate::invalid_requests::{RecordedApi, assert_problem, operation_on};
 

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::cluster::{Cluster, http};
-use rotunda_chaos::history::{CommandKind, Recorder};
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::traffic::{Behaviour, Traffic, exceed_quota};
-use rotunda_chaos::visitor::Fate;
 use rotunda_chaos::wait;
+use rotunda_history::answers::Fate;
+use rotunda_history::{CommandKind, Recorder};
 
 use crate::{HOT_VENUE, Hot, VISITORS, selling_cluster};
 

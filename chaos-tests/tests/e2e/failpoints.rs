@@ -12,10 +12,10 @@ use std::time::Duration;
 
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::cluster::Cluster;
-use rotunda_chaos::history::Recorder;
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::traffic::{Behaviour, Traffic};
 use rotunda_chaos::wait;
+use rotunda_history::Recorder;
 use rotunda_protocol::client::ReplicaStatus;
 use rotunda_protocol::proto::placement::{Mode, Settings};
 

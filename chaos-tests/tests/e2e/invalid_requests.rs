@@ -5,8 +5,9 @@ use jiff::Timestamp;
 use reqwest::Method;
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::cluster::{Builder, Cluster, http};
-use rotunda_chaos::history::{CommandKind, Record, Recorder};
-use rotunda_chaos::visitor::{Answer, Request, Visitor};
+use rotunda_chaos::visitor::{Request, Visitor};
+use rotunda_history::answers::Answer;
+use rotunda_history::{CommandKind, Record, Recorder};
 use serde_json::{Value, json};
 
 use crate::day;

@@ -8,11 +8,11 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 use rotunda_chaos::cluster::Builder;
-use rotunda_chaos::history::CommandKind;
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::traffic::{Behaviour, Traffic};
 use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::{binaries, ports, wait};
+use rotunda_history::CommandKind;
 use serde_json::Value;
 
 use crate::failover::until_sold;

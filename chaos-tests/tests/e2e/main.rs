@@ -12,7 +12,6 @@ mod audit_findings;
 mod availability_streams;
 mod backup;
 mod backup_in_s3;
-mod bench;
 mod browser;
 mod catalogue;
 mod certificates;

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::process::Output;
 
 use rotunda_chaos::cluster::{Cluster, MERIDIAN};
-use rotunda_chaos::history::CommandKind;
 use rotunda_chaos::traffic::{Behaviour, Traffic};
 use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::{ports, traffic, wait};
+use rotunda_history::CommandKind;
 use rotunda_protocol::proto::placement::Step;
 use serde_json::{Value, json};
 

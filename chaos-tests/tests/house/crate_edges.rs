@@ -130,12 +130,17 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-tls",
         ],
     ),
+    // Simulated and real clusters share the invariants, so these depend on neither.
     (
-        "rotunda-chaos",
+        "rotunda-history",
+        &["rotunda-booking", "rotunda-payments", "rotunda-protocol"],
+    ),
+    // Long runs use an optimised build, so the simulator depends neither on the router nor on the harness.
+    (
+        "rotunda-sim",
         &[
             "rotunda-booking",
-            "rotunda-contacts",
-            "rotunda-mailbox",
+            "rotunda-history",
             "rotunda-mutant",
             "rotunda-node",
             "rotunda-outbox",
@@ -144,7 +149,29 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-placement",
             "rotunda-protocol",
             "rotunda-raft-storage",
+        ],
+    ),
+    (
+        "rotunda-chaos",
+        &[
+            "rotunda-booking",
+            "rotunda-contacts",
+            "rotunda-history",
+            "rotunda-mutant",
+            "rotunda-protocol",
+            "rotunda-sim",
             "rotunda-tls",
+        ],
+    ),
+    (
+        "rotunda-bench",
+        &[
+            "rotunda-booking",
+            "rotunda-chaos",
+            "rotunda-contacts",
+            "rotunda-history",
+            "rotunda-mailbox",
+            "rotunda-protocol",
         ],
     ),
 ];
@@ -160,14 +187,20 @@ const OPTIONAL: &[&str] = &["rotunda-mutant"];
 const RESTRICTED: &[(&str, &[&str])] = &[
     ("rocksdb", &["rotunda-raft-storage"]),
     ("openraft", &["rotunda-node", "rotunda-raft-storage"]),
-    // The simulated network between processes carries tonic's requests, and the tests of telemetry include a trace
-    // collector.
+    // The simulated network between processes carries tonic's requests, the benchmark calls etcd, and the tests of
+    // telemetry include a trace collector.
     (
         "tonic",
-        &["rotunda-node", "rotunda-protocol", "rotunda-chaos", "rotunda-telemetry"],
+        &[
+            "rotunda-node",
+            "rotunda-protocol",
+            "rotunda-sim",
+            "rotunda-bench",
+            "rotunda-telemetry",
+        ],
     ),
-    // The benchmark in chaos-tests speaks a part of etcd's protocol.
-    ("prost", &["rotunda-protocol", "rotunda-chaos"]),
+    // The benchmark speaks a part of etcd's protocol.
+    ("prost", &["rotunda-protocol", "rotunda-bench"]),
     // The servers have routes on their admin ports: the overview page and telemetry's `/log`.
     (
         "axum",

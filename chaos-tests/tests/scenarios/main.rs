@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use rotunda_chaos::binaries;
 use rotunda_chaos::faults::not_covered;
-use rotunda_chaos::history::reader::SavedHistory;
 use rotunda_chaos::lab::capabilities::{Capabilities, Capability};
 use rotunda_chaos::lab::run_id::RunId;
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::scenarios::Scenario;
 use rotunda_chaos::scenarios::run::{Outcome, Plan, run};
+use rotunda_history::reader::SavedHistory;
 use tokio::sync::Mutex;
 
 /// The tests run one at a time, because [`assert_no_leftovers`] searches for what is named after this process, and the

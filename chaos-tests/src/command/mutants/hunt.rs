@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 
 use comfy_table::{ContentArrangement, Table, presets};
 use indicatif::{ProgressBar, ProgressStyle};
-use rotunda_chaos::invariants::Ruling;
 use rotunda_chaos::mutants::{Mutant, NODES, SEEDED, SHARDS, Seeded, switch_on};
-use rotunda_chaos::sim::counters::CounterRecorder;
-use rotunda_chaos::sim::plan::Plan;
-use rotunda_chaos::sim::run::{Outcome, simulate};
+use rotunda_history::invariants::Ruling;
+use rotunda_sim::command::Output;
+use rotunda_sim::command::simulate::cores;
+use rotunda_sim::counters::CounterRecorder;
+use rotunda_sim::plan::Plan;
+use rotunda_sim::run::{Outcome, simulate};
 use serde::{Deserialize, Serialize};
 
 use super::MutantsArguments;
-use crate::command::Output;
-use crate::command::simulate::cores;
 
 /// How often to check whether a child process has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);

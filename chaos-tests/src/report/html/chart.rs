@@ -2,8 +2,9 @@
 
 use std::fmt::{self, Write as _};
 
+use rotunda_history::lines::Healing;
+
 use super::Escaped;
-use crate::history::lines::Healing;
 use crate::report::timeline::{Column, Lane, Timeline};
 
 /// Size of a chart in SVG units; it stretches with the page.
@@ -14,7 +15,7 @@ type Count = fn(&Column) -> u64;
 type Latency = fn(&Column) -> Option<u64>;
 
 /// Writes all charts.
-pub(crate) fn write(page: &mut String, timeline: &Timeline) -> fmt::Result {
+pub fn write(page: &mut String, timeline: &Timeline) -> fmt::Result {
     page.push_str("<div class=\"charts\">\n");
     if timeline.lanes.is_empty() {
         page.push_str("<figure><figcaption><b>No faults</b></figcaption></figure>\n");
@@ -31,7 +32,8 @@ pub(crate) fn write(page: &mut String, timeline: &Timeline) -> fmt::Result {
 }
 
 /// Formats nanoseconds with a suitable unit.
-pub(crate) fn duration(ns: u64) -> String {
+#[must_use]
+pub fn duration(ns: u64) -> String {
     let (micros, millis, seconds) = (ns / 1_000, ns / 1_000_000, ns / 1_000_000_000);
     match ns {
         0 => "0".to_owned(),

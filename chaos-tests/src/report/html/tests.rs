@@ -2,10 +2,11 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
+use rotunda_history::invariants::check;
+use rotunda_history::lines::Fault;
+use rotunda_history::model_cluster::{Plan, history};
+
 use super::*;
-use crate::history::lines::Fault;
-use crate::invariants::check;
-use crate::model_cluster::{Plan, history};
 
 fn small() -> SavedHistory {
     history(Plan {

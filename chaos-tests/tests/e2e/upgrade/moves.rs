@@ -5,10 +5,10 @@ use rotunda_chaos::audit::Audit;
 use rotunda_chaos::balancer::Balancer;
 use rotunda_chaos::binaries;
 use rotunda_chaos::cluster::{Cluster, OPERATOR};
-use rotunda_chaos::history::Recorder;
 use rotunda_chaos::traffic::{Behaviour, Traffic};
 use rotunda_chaos::visitor::Visitor;
 use rotunda_chaos::wait;
+use rotunda_history::Recorder;
 use rotunda_protocol::proto::placement::Step;
 use rotunda_protocol::version::PLACEMENT;
 
