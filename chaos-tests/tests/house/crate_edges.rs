@@ -18,8 +18,10 @@ const EDGES: &[(&str, &[&str])] = &[
     // misunderstands Stripe.
     ("rotunda-payment-provider", &[]),
     ("rotunda-mailbox", &[]),
-    // Telemetry passes traces from routers to nodes, and needs the protocol crate for that.
-    ("rotunda-telemetry", &["rotunda-metrics", "rotunda-protocol"]),
+    // Telemetry passes traces from routers to nodes, and needs their wire format for that.
+    ("rotunda-telemetry", &["rotunda-grpc", "rotunda-metrics"]),
+    // It knows nothing of bookings, so that a change of their types does not compile it again.
+    ("rotunda-grpc", &["rotunda-metrics", "rotunda-tls"]),
     ("rotunda-tls", &["rotunda-metrics"]),
     ("rotunda-booking", &["rotunda-booking-derive", "rotunda-mutant"]),
     ("rotunda-booking-derive", &[]),
@@ -27,7 +29,7 @@ const EDGES: &[(&str, &[&str])] = &[
     ("rotunda-raft-storage", &["rotunda-metrics", "rotunda-mutant"]),
     (
         "rotunda-protocol",
-        &["rotunda-booking", "rotunda-metrics", "rotunda-mutant", "rotunda-tls"],
+        &["rotunda-booking", "rotunda-grpc", "rotunda-metrics", "rotunda-mutant"],
     ),
     (
         "rotunda-node",
@@ -192,6 +194,7 @@ const RESTRICTED: &[(&str, &[&str])] = &[
     (
         "tonic",
         &[
+            "rotunda-grpc",
             "rotunda-node",
             "rotunda-protocol",
             "rotunda-sim",
@@ -200,7 +203,7 @@ const RESTRICTED: &[(&str, &[&str])] = &[
         ],
     ),
     // The benchmark speaks a part of etcd's protocol.
-    ("prost", &["rotunda-protocol", "rotunda-bench"]),
+    ("prost", &["rotunda-grpc", "rotunda-bench"]),
     // The servers have routes on their admin ports: the overview page and telemetry's `/log`.
     (
         "axum",

@@ -83,6 +83,12 @@ const RULES: &[Rule] = &[
         reason: "generated types are only used for communication between processes; the rest uses domain types",
     },
     Rule {
+        word: "rotunda_grpc::proto",
+        within: EVERYWHERE,
+        allowed: &["node/protocol/", "chaos-tests/tests/house/"],
+        reason: "generated types are only used for communication between processes; the rest uses domain types",
+    },
+    Rule {
         word: "unbounded",
         within: EVERYWHERE,
         allowed: &["chaos-tests/tests/house/"],

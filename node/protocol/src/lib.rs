@@ -1,8 +1,8 @@
 //! Everything that routers, nodes and tools share to talk to a Rotunda cluster: the wire format, the shard map, and the
 //! cluster client.
 //!
-//! - [`proto`]: the code that prost and tonic generate from `proto/*.proto`. Outside this crate, only `node` and tests
-//!   use it.
+//! - [`proto`]: the code that prost and tonic generate from `grpc/proto/*.proto`. Outside this crate, only `node` and
+//!   tests use it.
 //! - [`frame`]: the fixed-layout records inside `CommandFrame` and `ReplyFrame`; one message carries many commands.
 //! - [`shard_map`]: the domain type that maps venues to shards, and shards to the nodes with their replicas.
 //! - [`region`]: the names of regions and zones.
@@ -17,40 +17,31 @@
 //! - [`blank`]: the reply of a node that has no data yet.
 //! - [`timer`]: pooled timers, which are cheaper than creating one for each request.
 //!
+//! The modules that know no booking are defined in `rotunda-grpc`, and re-exported here for users of the client.
+//!
 //! What a command means, and how it is encoded, is defined in `rotunda-booking`. This crate only transports commands
 //! and their replies. The HTTP API is in `rotunda-router`.
 
 pub mod blank;
 pub mod client;
 pub mod convert;
-pub mod dial;
 pub mod error;
 pub mod frame;
 pub mod ledger;
 pub mod limits;
-pub mod proto;
 pub mod region;
 pub mod rejection;
 pub mod session;
 pub mod shard_map;
-pub mod timer;
 pub mod token;
-pub mod trace_context;
-pub mod version;
+
+#[doc(inline)]
+pub use rotunda_grpc::{
+    KEEP_ALIVE_INTERVAL, KEEP_ALIVE_TIMEOUT, MAX_MESSAGE_BYTES, dial, proto, timer, trace_context, version,
+};
 
 /// Former name of [`timer`].
 #[deprecated(note = "renamed to `timer`")]
 pub mod alarm {
     pub use crate::timer::{PooledTimer as Alarm, TimerPool as Alarms};
 }
-
-/// Largest gRPC message that either side accepts, in bytes. tonic's default of 4 MiB is too small for a frame that
-/// holds a large import. Both sides set this limit for encoding and decoding.
-pub const MAX_MESSAGE_BYTES: usize = 16 * 1024 * 1024;
-
-/// Interval of HTTP/2 keep-alive pings. They detect a paused process: its sockets stay open, so only a missing reply
-/// shows it.
-pub const KEEP_ALIVE_INTERVAL: std::time::Duration = std::time::Duration::from_secs(1);
-
-/// A connection is considered dead if a keep-alive ping is not answered within this time.
-pub const KEEP_ALIVE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1);

@@ -1,6 +1,6 @@
 //! The trace context of the current task. Log lines include it, and outgoing calls pass it on.
 
-use rotunda_protocol::trace_context::TraceContext;
+use rotunda_grpc::trace_context::TraceContext;
 
 tokio::task_local! {
     static CURRENT: TraceContext;

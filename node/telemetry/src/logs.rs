@@ -31,6 +31,7 @@ const SHORT_NAMES: &[(&str, &str)] = &[
     ("node", "rotunda_node"),
     ("router", "rotunda_router"),
     ("protocol", "rotunda_protocol"),
+    ("protocol", "rotunda_grpc"),
     ("storage", "rotunda_raft_storage"),
     ("telemetry", "rotunda_telemetry"),
     ("raft", "openraft"),

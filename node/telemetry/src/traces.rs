@@ -15,7 +15,7 @@ use std::time::{Duration, SystemTime};
 use opentelemetry::trace::{SpanContext, SpanId, SpanKind as OtlpKind, Status, TraceFlags, TraceId, TraceState};
 use opentelemetry::{InstrumentationScope, KeyValue, Value};
 use opentelemetry_sdk::trace::{SpanData, SpanEvents, SpanLinks, SpanProcessor as _};
-use rotunda_protocol::trace_context::TraceContext;
+use rotunda_grpc::trace_context::TraceContext;
 
 pub use self::sender::OnExported;
 use self::sender::Sender;

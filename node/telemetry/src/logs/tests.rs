@@ -6,7 +6,7 @@ use std::io;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use rotunda_protocol::trace_context::TraceContext;
+use rotunda_grpc::trace_context::TraceContext;
 use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt as _;
 
@@ -42,6 +42,7 @@ impl Buffer {
 #[test]
 fn short_names_stand_for_our_own_parts() {
     assert_eq!(expand_name("node=debug"), "rotunda_node=debug");
+    assert_eq!(expand_name("protocol=warn"), "rotunda_protocol=warn,rotunda_grpc=warn");
     assert_eq!(expand_name("raft=warn"), "openraft=warn");
     assert_eq!(expand_name("node::shards=trace"), "rotunda_node::shards=trace");
     assert_eq!(expand_name("nodes=debug"), "nodes=debug");

@@ -32,6 +32,7 @@ impl TimerPool {
 
     /// A timer that fires at `at`. It must be polled to take effect.
     #[must_use]
+    #[inline]
     pub fn at(&self, at: Instant) -> PooledTimer {
         PooledTimer {
             sleep: None,
@@ -53,12 +54,14 @@ pub struct PooledTimer {
 
 impl PooledTimer {
     /// Makes the timer fire at `at` instead.
+    #[inline]
     pub fn set(&mut self, at: Instant) {
         self.is_set &= self.at == at;
         self.at = at;
     }
 
     /// Ready once the time has come.
+    #[inline]
     pub fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let at = self.at;
         let pool = &self.pool;
@@ -88,6 +91,7 @@ impl PooledTimer {
 }
 
 impl Drop for PooledTimer {
+    #[inline]
     fn drop(&mut self) {
         if let Some(sleep) = self.sleep.take() {
             let mut idle = self.pool.idle.lock();

@@ -1,7 +1,7 @@
 //! The generated protobuf messages and gRPC services, one module for each file in `proto/`.
 //!
-//! The `.proto` files contain their documentation. The rest of the workspace uses domain types; [`crate::convert`]
-//! converts between them.
+//! The `.proto` files contain their documentation. The rest of the workspace uses domain types;
+//! `rotunda_protocol::convert` converts between them.
 
 macro_rules! generated {
     ($(#[$doc:meta])* $module:ident, $package:literal) => {
