@@ -198,7 +198,7 @@ pub const SEEDED: &[Seeded] = &[
         mutant: Mutant::LocalClockInApply,
         breaks: "each replica applies an entry with the time of its own clock",
         source: "MySQL's SYSDATE() in statement-based replication",
-        place: "node/src/raft/machine.rs",
+        place: "node/src/shards/machine.rs",
         faults: CLOCKS,
         minutes: 1,
     },

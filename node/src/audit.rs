@@ -23,7 +23,7 @@ use tokio::sync::watch;
 
 use crate::meta::map::MetaState;
 use crate::meta::node_status;
-use crate::raft::machine::ViewRows;
+use crate::shards::machine::ViewRows;
 use crate::shards::{Shard, Shards};
 
 /// Interval between two audits on a replica. Each audits one venue, and reads some thousand rows from a snapshot.

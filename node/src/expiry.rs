@@ -15,8 +15,8 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::meta::map::MetaState;
-use crate::raft::machine::ViewRows;
 use crate::shards::Shard;
+use crate::shards::machine::ViewRows;
 
 /// Interval between checks for due holds. A hold's places become available up to this much after its deadline, never
 /// before.

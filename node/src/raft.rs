@@ -4,7 +4,6 @@
 
 pub mod commit_lease;
 pub mod heartbeat_timer;
-pub mod machine;
 pub mod network;
 pub mod peer;
 pub mod peer_status;

@@ -5,6 +5,7 @@ pub mod command_trace;
 pub mod late_retries;
 pub mod leader_contact;
 pub mod leadership;
+pub mod machine;
 pub mod reads;
 pub mod shard;
 

@@ -15,7 +15,7 @@ use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::{binaries, ports, wait};
 use rotunda_history::{CommandKind, History};
 use rotunda_node::budget::Budget;
-use rotunda_node::raft::machine::{AppliedProgress, BookingMachine};
+use rotunda_node::shards::machine::{AppliedProgress, BookingMachine};
 use rotunda_raft_storage::{GroupId, Identity, Store, StoreConfig};
 use serde_json::Value;
 

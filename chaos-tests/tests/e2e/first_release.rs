@@ -22,7 +22,7 @@ use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::wait;
 use rotunda_history::answers::Answer;
 use rotunda_node::budget::Budget;
-use rotunda_node::raft::machine::{AppliedProgress, BookingMachine};
+use rotunda_node::shards::machine::{AppliedProgress, BookingMachine};
 use rotunda_protocol::version::PLACEMENT;
 use rotunda_raft_storage::{GroupId, Identity, Store, StoreConfig};
 use serde::{Deserialize, Serialize};

@@ -14,7 +14,7 @@ use rotunda_node::budget::Budget;
 use rotunda_node::meta::machine::{MetaMachine, hash_of, rows_of, state_of};
 use rotunda_node::meta::map::MetaState;
 use rotunda_node::meta::relocate::relocate;
-use rotunda_node::raft::machine::{AppliedProgress, BookingMachine};
+use rotunda_node::shards::machine::{AppliedProgress, BookingMachine};
 use rotunda_raft_storage::at_rest::Keys;
 use rotunda_raft_storage::{GroupId, Identity, Machine, ROW_FORMATS, RestorePoint, Store, StoreConfig, chunks_of_rows};
 

@@ -24,7 +24,7 @@ use rotunda_booking::rows::ORDERED_TABLES;
 use rotunda_node::budget::Budget;
 use rotunda_node::meta::machine::{MetaMachine, hash_of, rows_of, state_of};
 use rotunda_node::meta::map::MetaState;
-use rotunda_node::raft::machine::{AppliedProgress, BookingMachine, ViewRows};
+use rotunda_node::shards::machine::{AppliedProgress, BookingMachine, ViewRows};
 use rotunda_raft_storage::at_rest::Keys;
 use rotunda_raft_storage::{
     DirectoryContents, GroupId, LogId, Machine, OpenError, StateView, StoppedDirectory, Store, StoreConfig,

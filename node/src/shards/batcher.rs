@@ -31,7 +31,7 @@ use crate::clock::wall::WallClock;
 use crate::critical_task::spawn_critical;
 use crate::mutant::mutant;
 use crate::raft::Raft;
-use crate::raft::machine::{AppliedProgress, BookingMachine};
+use crate::shards::machine::{AppliedProgress, BookingMachine};
 
 #[cfg(test)]
 mod tests;

@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 
 use super::batcher::{Submission, Submitter};
 use crate::critical_task::spawn_critical;
-use crate::raft::machine::ViewRows;
+use crate::shards::machine::ViewRows;
 
 /// Maximum number of commands that are looked up in one view of the rows. Lookups run one after another: concurrent
 /// ones would take processor time from bookings.

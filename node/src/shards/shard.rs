@@ -21,7 +21,7 @@ use super::late_retries::{LateRetries, LateRetryWorker};
 use crate::clock::wall::WallClock;
 use crate::group::{Group, NodeContext};
 use crate::meta::map::ShardRecord;
-use crate::raft::machine::{AppliedProgress, BookingMachine, ViewRows};
+use crate::shards::machine::{AppliedProgress, BookingMachine, ViewRows};
 
 /// See the module.
 pub struct Shard {
