@@ -2,6 +2,8 @@
 //! booking shard, or the meta group, which stores the shard map. It can cache decoded data. Everything that must
 //! survive a restart is written to the group's rows through [`StateTxn`].
 
+use std::any::Any;
+
 use bytes::Bytes;
 
 use crate::error::MachineError;
@@ -9,7 +11,7 @@ use crate::state::{StateTxn, StateView};
 
 /// A deterministic state machine over rows. The same entries in the same order must give the same rows on every
 /// replica. So an implementation may not depend on clocks, random numbers or the order of a hash map.
-pub trait Machine: Send + Sync + 'static {
+pub trait Machine: Any + Send + Sync {
     /// Loads the caches from `state`. Called when the group is opened, and after a snapshot was installed. Anything
     /// that was cached before is invalid.
     ///
