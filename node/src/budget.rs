@@ -25,6 +25,7 @@ use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use rotunda_booking::idempotency::KeyWindow;
 use rotunda_booking::inventory::Limits;
+use rotunda_raft::PeerBudget;
 use tokio::sync::Semaphore;
 
 use self::connections::OpenConnections;
@@ -214,20 +215,6 @@ impl Budget {
         &self.queries
     }
 
-    /// Maximum bytes of log entries that one peer has sent and that are not yet in this node's log.
-    #[must_use]
-    pub fn bytes_per_peer(&self) -> usize {
-        // The other half is for entries that this node sends: see `bytes_per_replication`.
-        self.percent(PEERS_PERCENT) / 2 / self.peers.load(Ordering::Relaxed)
-    }
-
-    /// Maximum bytes of log entries that one group has sent to one peer and that are not yet answered.
-    #[must_use]
-    pub fn bytes_per_replication(&self) -> usize {
-        let followers = self.peers.load(Ordering::Relaxed).min(MAX_FOLLOWERS);
-        self.percent(PEERS_PERCENT) / 2 / followers / self.caches.load().0
-    }
-
     /// The memory budget, in bytes.
     #[must_use]
     pub fn memory_bytes(&self) -> usize {
@@ -236,6 +223,18 @@ impl Budget {
 
     fn percent(&self, share: usize) -> usize {
         self.memory_bytes / 100 * share
+    }
+}
+
+impl PeerBudget for Budget {
+    fn bytes_per_peer(&self) -> usize {
+        // The other half is for entries that this node sends: see `bytes_per_replication`.
+        self.percent(PEERS_PERCENT) / 2 / self.peers.load(Ordering::Relaxed)
+    }
+
+    fn bytes_per_replication(&self) -> usize {
+        let followers = self.peers.load(Ordering::Relaxed).min(MAX_FOLLOWERS);
+        self.percent(PEERS_PERCENT) / 2 / followers / self.caches.load().0
     }
 }
 

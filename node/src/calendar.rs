@@ -94,7 +94,7 @@ pub async fn fill(shard: &Arc<Shard>, venue: VenueNo) -> Result<FillResult, Shar
     // One call at a time: an import and the periodic check would otherwise propose the same days.
     let _turn = shard.calendar_lock.lock().await;
     // Confirm leadership first: plans from an old catalogue would be refused as stale, but would still cost entries.
-    shard.group.reads.linearizable().await.map_err(ShardError::Rejected)?;
+    shard.linearizable().await.map_err(ShardError::Rejected)?;
     expiry::advance_log_time(shard, venue).await;
     let broken = |error: std::io::Error| ShardError::Broken(error.to_string());
     let reader = Arc::clone(shard);

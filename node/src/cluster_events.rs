@@ -8,20 +8,19 @@
 
 mod detector;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use openraft::async_runtime::watch::WatchReceiver as _;
-use rotunda_raft_storage::Machine;
+use rotunda_raft::group::Group;
+use rotunda_raft::peer::Peers;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use self::detector::{Event, EventDetector, GroupState, Observation};
 use crate::clock::wall::WallClock;
-use crate::group::{Group, NodeContext};
+use crate::context::NodeContext;
 use crate::meta::controller::Meta;
-use crate::raft::peer::Peers;
 use crate::shards::Shards;
 
 /// Interval between observations.
@@ -100,7 +99,7 @@ impl ClusterEventLogger {
     }
 }
 
-fn group_state<M: Machine>(group: &Group<M>) -> GroupState {
+fn group_state(group: &Group) -> GroupState {
     let leads = group.leadership.leads();
     GroupState {
         leader: group.leadership.leader_node(),
@@ -108,19 +107,8 @@ fn group_state<M: Machine>(group: &Group<M>) -> GroupState {
         term: group.leadership.term(),
         has_leader: group.has_leader(),
         voters: match leads {
-            true => voters(group),
+            true => group.settled_voting_nodes(),
             false => None,
         },
     }
-}
-
-/// Nodes with a voting replica; `None` during a membership change.
-fn voters<M: Machine>(group: &Group<M>) -> Option<BTreeSet<u32>> {
-    let metrics = group.raft.server_metrics();
-    let metrics = metrics.borrow_watched();
-    let membership = metrics.membership_config.membership();
-    let nodes = membership
-        .voter_ids()
-        .filter_map(|id| Some(membership.get_node(&id)?.node));
-    (membership.get_joint_config().len() == 1).then(|| nodes.collect())
 }

@@ -6,12 +6,12 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use clap::Parser;
 use figment::Figment;
 use figment::providers::{Env, Format, Serialized, Toml};
 use rotunda_overview::AllowedHosts;
+use rotunda_raft::config::{Checkpoints, Timing};
 use rotunda_raft_storage::at_rest::Keys;
 use rotunda_service::settings_file::{self, Mistake, Mistakes};
 use rotunda_telemetry::logs::Format as LogFormat;
@@ -315,35 +315,6 @@ pub struct Config {
     pub traces_endpoint: Option<String>,
     /// See [`Flags`].
     pub exit_with_parent: bool,
-}
-
-/// How often a group's applied state is made durable, so that its log can be purged.
-#[derive(Clone, Copy, Debug)]
-pub struct Checkpoints {
-    /// Interval between checks.
-    pub interval: Duration,
-    /// Minimum number of new entries since the last checkpoint. With fewer, a checkpoint is not worth its flush.
-    pub entries: u64,
-}
-
-impl Default for Checkpoints {
-    fn default() -> Self {
-        Self {
-            interval: Duration::from_secs(30),
-            entries: 256,
-        }
-    }
-}
-
-/// How quickly a dead leader is replaced, in milliseconds.
-#[derive(Clone, Copy, Debug)]
-pub struct Timing {
-    /// Interval between heartbeats.
-    pub heartbeat_ms: u64,
-    /// Minimum of the random part of the election timeout.
-    pub election_min_ms: u64,
-    /// Maximum of the random part. Also the leader's lease, which always precedes the random part.
-    pub election_max_ms: u64,
 }
 
 /// Log filter if none is set. Of openraft (`raft`) only errors are logged: it logs more than an operator needs.

@@ -59,7 +59,7 @@ impl LeadershipControl {
     }
 
     /// Sets whether this node starts elections. If not, peers can still hand it leadership, and it starts an election
-    /// anyway when no other replica leads: see [`crate::group::Group::defer_elections`].
+    /// anyway when no other replica leads: see [`rotunda_raft::group::Group::defer_elections`].
     pub fn allow_elections(&self, elections: bool) {
         let defer = !elections || self.is_draining();
         self.meta.group.defer_elections(defer);

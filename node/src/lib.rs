@@ -1,8 +1,8 @@
 //! A Rotunda node: it hosts replicas of shards and of the meta group, and serves routers and other nodes.
 //!
-//! Start with [`node`], which assembles a node from its parts. [`group`] runs one Raft group, [`shards`] takes commands
-//! from gRPC streams into the log, and [`meta`] maintains the shard map: which shard has which venues, and which nodes
-//! have its replicas. [`placement`] moves replicas and leaders.
+//! Start with [`node`], which assembles a node from its parts. [`shards`] takes commands from gRPC streams into the
+//! log, and [`meta`] maintains the shard map: which shard has which venues, and which nodes have its replicas.
+//! [`placement`] moves replicas and leaders. `rotunda-raft` runs the Raft groups.
 //! The booking rules are in `rotunda-booking`; `rotunda-raft-storage` stores the log and the applied
 //! state, as rows of RocksDB.
 
@@ -13,9 +13,8 @@ pub mod calendar;
 pub mod clock;
 pub mod cluster_events;
 pub mod config;
-pub mod critical_task;
+pub mod context;
 pub mod expiry;
-pub mod group;
 pub mod grpc;
 pub mod joining;
 pub mod leadership_control;
@@ -26,6 +25,5 @@ pub mod node;
 mod overview;
 pub mod placement;
 pub mod program;
-pub mod raft;
 pub mod server;
 pub mod shards;

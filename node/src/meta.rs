@@ -27,8 +27,9 @@ pub mod sessions;
 pub mod token_names;
 pub mod tokens;
 pub mod version;
+pub(crate) mod wanted_members;
 
 use rotunda_raft_storage::GroupId;
 
 /// The meta group's id. Shards count from 1.
-pub const META_GROUP: GroupId = GroupId(0);
+pub const META_GROUP: GroupId = rotunda_raft::PRIORITY_GROUP;

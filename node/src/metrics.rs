@@ -7,10 +7,10 @@ use std::sync::Arc;
 use metrics::{counter, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use rotunda_metrics::{Kind, node as names, process, tls};
-use rotunda_raft_storage::{Machine, Store};
+use rotunda_raft::group::Group;
+use rotunda_raft_storage::Store;
 
 use crate::budget::Budget;
-use crate::group::Group;
 use crate::meta::controller::Meta;
 use crate::shards::{Shard, Shards};
 
@@ -174,7 +174,7 @@ fn without_stale_gauges(page: &str, groups: &BTreeSet<u64>) -> String {
     clippy::cast_precision_loss,
     reason = "indexes stay below 2^53 for longer than any cluster lives"
 )]
-fn publish<M: Machine>(group: &Group<M>, wanted: usize) {
+fn publish(group: &Group, wanted: usize) {
     // No gauge shows the epoch.
     let status = group.status(0);
     let labels = [("shard", status.shard.to_string())];

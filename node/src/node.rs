@@ -19,6 +19,13 @@ use rotunda_protocol::proto::placement::placement_server::PlacementServer;
 use rotunda_protocol::proto::placement::reports_server::ReportsServer;
 use rotunda_protocol::proto::raft::raft_server::RaftServer;
 use rotunda_protocol::version::Formats;
+use rotunda_raft::SnapshotTransfers;
+use rotunda_raft::config::raft_config;
+use rotunda_raft::critical_task::spawn_critical;
+use rotunda_raft::heartbeat_timer::HeartbeatTimer;
+use rotunda_raft::peer::{Caller, Peers};
+use rotunda_raft::service::RaftService;
+use rotunda_raft::stop_signal::StopSignal;
 use rotunda_raft_storage::Store;
 use rotunda_raft_storage::scope;
 use tokio::task::JoinHandle;
@@ -29,22 +36,15 @@ use crate::budget::Budget;
 use crate::clock::wall::WallClock;
 use crate::cluster_events::ClusterEventLogger;
 use crate::config::Config;
-use crate::critical_task::spawn_critical;
-use crate::group::NodeContext;
+use crate::context::NodeContext;
 use crate::grpc::placement::{PlacementService, ReportsService};
 use crate::grpc::routers::Routers;
-use crate::grpc::{
-    StopSignal, admin::AdminService, booking::BookingService, joining::JoiningService, raft::RaftService,
-};
+use crate::grpc::{admin::AdminService, booking::BookingService, joining::JoiningService};
 use crate::leadership_control::LeadershipControl;
 use crate::meta::command::NodeRecord;
 use crate::meta::controller::{Controller, Meta};
 use crate::placement::report::Reporter;
 use crate::placement::supervisor::Supervisor;
-use crate::raft::heartbeat_timer::HeartbeatTimer;
-use crate::raft::network::SnapshotTransfers;
-use crate::raft::peer::{Caller, Peers};
-use crate::raft::raft_config;
 use crate::shards::Shards;
 
 /// Sets the cluster's maximum message size on a service. It is a macro because tonic's services share no trait for
@@ -136,7 +136,9 @@ impl Node {
         };
         let meta = Meta::start(&context, &config, environment.meta_replica).await?;
         let shards = Shards::default();
-        shards.insert_rpc_handler(meta.group.id, Arc::clone(&meta.group.rpc_handler));
+        shards
+            .rpc_handlers()
+            .insert(meta.group.id, Arc::clone(&meta.group.rpc_handler));
 
         let hot_slots = Arc::<HotSlots>::default();
         let booking = BookingService::new(
@@ -146,15 +148,16 @@ impl Node {
             Arc::clone(&hot_slots),
             environment.stop.clone(),
         );
+        let map = meta.watch();
         let raft = RaftService::new(
             caller,
-            shards.clone(),
-            context.wall.clone(),
-            Arc::clone(&environment.budget),
+            shards.rpc_handlers().clone(),
+            Arc::new(context.wall.clone()),
+            Arc::<Budget>::clone(&environment.budget),
             context.transfers.clone(),
             environment.stop.clone(),
         )
-        .require_version_of(meta.watch());
+        .require_version(Box::new(move || map.borrow().cluster_version.number()));
         let leadership_control = LeadershipControl::new(Arc::clone(&meta), shards.clone());
         let admin = AdminService {
             record: record.clone(),
@@ -272,9 +275,9 @@ impl Node {
         let end = async move {
             self.controller.abort();
             for shard in self.shards.all() {
-                let _ = shard.group.raft.shutdown().await;
+                shard.group.shut_down().await;
             }
-            let _ = self.meta.group.raft.shutdown().await;
+            self.meta.group.shut_down().await;
             self.context.store.flush().await.context("flushing the state")
         };
         end.boxed()

@@ -8,10 +8,9 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use rotunda_overview::state::{HotSlot, Map, Node, Process, Replica, Shard};
 use rotunda_overview::{Overview, OverviewSource, Plan};
-use rotunda_raft_storage::Machine;
+use rotunda_raft::group::Group;
 
 use crate::admin_http::AdminState;
-use crate::group::Group;
 use crate::meta::jobs::Job;
 use crate::meta::map::MetaState;
 
@@ -121,7 +120,7 @@ fn shard(id: u64, wanted: usize, on: impl Iterator<Item = (u32, bool)>) -> Shard
 }
 
 /// Adds what this node's replica knows about the shard.
-fn fill<M: Machine>(shard: &mut Shard, group: &Group<M>, node: u32) {
+fn fill(shard: &mut Shard, group: &Group, node: u32) {
     let status = group.status(0);
     shard.unseen = false;
     shard.leader = Some(status.leader_node).filter(|node| *node != 0);

@@ -3,7 +3,7 @@
 //! Operators' requests ([`changes`]) are checked against the same reports.
 //!
 //! The meta group stores the resulting jobs (`crate::meta::jobs`), the leader of each shard changes its members
-//! (`crate::group::membership`), and each node starts and deletes its replicas (`crate::meta::hosting`).
+//! (`rotunda_raft::group::membership`), and each node starts and deletes its replicas (`crate::meta::hosting`).
 
 mod changes;
 mod metrics;

@@ -12,6 +12,8 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use rotunda_booking::idempotency::KeyWindow;
 use rotunda_protocol::dial::{Dial, Secured, Tcp};
 use rotunda_protocol::proto::booking::booking_server::BookingServer;
+use rotunda_raft::critical_task::spawn_critical;
+use rotunda_raft::stop_signal::StopSignal;
 use rotunda_raft_storage::{Identity, Store, StoreConfig};
 use rotunda_service::supervisor;
 use rotunda_tls::mutual::Trust;
@@ -23,8 +25,7 @@ use crate::admin_http::{self, AdminState};
 use crate::budget::Budget;
 use crate::clock::wall::WallClock;
 use crate::config::Config;
-use crate::critical_task::spawn_critical;
-use crate::grpc::{StopSignal, authorization, booking::BookingService, connections, joining};
+use crate::grpc::{authorization, booking::BookingService, connections, joining};
 use crate::joining::JoiningNode;
 use crate::meta::META_GROUP;
 use crate::metrics::MetricsPage;
@@ -139,8 +140,8 @@ impl Server {
     pub fn liveness_check(&self) -> impl Fn() -> BoxFuture<'static, ()> + Send + Sync + use<> {
         let meta = Arc::clone(self.node.meta());
         move || {
-            let raft = meta.group.raft.clone();
-            async move { drop(raft.with_raft_state(|_| ()).await) }.boxed()
+            let group = Arc::clone(&meta.group);
+            async move { group.ping().await }.boxed()
         }
     }
 

@@ -3,46 +3,41 @@
 pub mod batcher;
 pub mod command_trace;
 pub mod late_retries;
-pub mod leader_contact;
-pub mod leadership;
 pub mod machine;
-pub mod reads;
 pub mod shard;
+#[cfg(test)]
+mod stop_tests;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::RwLock;
 use rotunda_protocol::rejection::Rejection;
+use rotunda_raft::reads::ReadRefusal;
+use rotunda_raft::rpc::RpcHandlers;
 
 pub use shard::Shard;
-
-use crate::raft::RaftRpcHandler;
 
 /// The shards hosted on this node, and the Raft request handlers of all its groups, including the meta group.
 #[derive(Clone, Default)]
 pub struct Shards {
     shards: Arc<RwLock<BTreeMap<u64, Arc<Shard>>>>,
-    rpc_handlers: Arc<RwLock<HashMap<u64, Arc<dyn RaftRpcHandler>>>>,
+    rpc_handlers: RpcHandlers,
 }
 
 impl Shards {
     /// Adds a shard.
     pub fn insert(&self, shard: Arc<Shard>) {
-        self.insert_rpc_handler(shard.group.id, Arc::clone(&shard.group.rpc_handler));
+        self.rpc_handlers
+            .insert(shard.group.id, Arc::clone(&shard.group.rpc_handler));
         self.shards.write().insert(shard.group.id, shard);
     }
 
     /// Removes a shard and its handler for Raft requests, so that new requests are sent elsewhere. The shard runs until
     /// [`Shard::stop`] is called.
     pub fn remove(&self, id: u64) -> Option<Arc<Shard>> {
-        self.rpc_handlers.write().remove(&id);
+        self.rpc_handlers.remove(id);
         self.shards.write().remove(&id)
-    }
-
-    /// Adds the handler for Raft requests to a group.
-    pub fn insert_rpc_handler(&self, group: u64, rpc_handler: Arc<dyn RaftRpcHandler>) {
-        self.rpc_handlers.write().insert(group, rpc_handler);
     }
 
     /// Finds the shard for a request. `epoch` is the shard's epoch in the sender's shard map. It increases when the
@@ -71,9 +66,17 @@ impl Shards {
         self.shards.read().values().cloned().collect()
     }
 
-    /// The handler for Raft requests to a group.
+    /// The handlers for Raft requests.
     #[must_use]
-    pub fn rpc_handler(&self, group: u64) -> Option<Arc<dyn RaftRpcHandler>> {
-        self.rpc_handlers.read().get(&group).cloned()
+    pub fn rpc_handlers(&self) -> &RpcHandlers {
+        &self.rpc_handlers
+    }
+}
+
+/// The reply to a caller whose read a group has refused.
+pub(crate) fn rejection_of(refusal: ReadRefusal) -> Rejection {
+    match refusal {
+        ReadRefusal::NotLeader(leader) => Rejection::not_leader(leader),
+        ReadRefusal::Overloaded => Rejection::overloaded(refusal.to_string()),
     }
 }

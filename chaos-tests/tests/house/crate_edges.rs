@@ -31,6 +31,16 @@ const EDGES: &[(&str, &[&str])] = &[
         "rotunda-protocol",
         &["rotunda-booking", "rotunda-grpc", "rotunda-metrics", "rotunda-mutant"],
     ),
+    // It knows nothing of bookings, so that a changed rule does not compile openraft's code again.
+    (
+        "rotunda-raft",
+        &[
+            "rotunda-grpc",
+            "rotunda-metrics",
+            "rotunda-mutant",
+            "rotunda-raft-storage",
+        ],
+    ),
     (
         "rotunda-node",
         &[
@@ -40,6 +50,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-overview",
             "rotunda-placement",
             "rotunda-protocol",
+            "rotunda-raft",
             "rotunda-raft-storage",
             "rotunda-service",
             "rotunda-telemetry",
@@ -150,6 +161,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-payments",
             "rotunda-placement",
             "rotunda-protocol",
+            "rotunda-raft",
             "rotunda-raft-storage",
         ],
     ),
@@ -188,7 +200,7 @@ const OPTIONAL: &[&str] = &["rotunda-mutant"];
 /// Restricted libraries, with the only crates that may depend on them.
 const RESTRICTED: &[(&str, &[&str])] = &[
     ("rocksdb", &["rotunda-raft-storage"]),
-    ("openraft", &["rotunda-node", "rotunda-raft-storage"]),
+    ("openraft", &["rotunda-raft", "rotunda-raft-storage"]),
     // The simulated network between processes carries tonic's requests, the benchmark calls etcd, and the tests of
     // telemetry include a trace collector.
     (
@@ -197,6 +209,7 @@ const RESTRICTED: &[(&str, &[&str])] = &[
             "rotunda-grpc",
             "rotunda-node",
             "rotunda-protocol",
+            "rotunda-raft",
             "rotunda-sim",
             "rotunda-bench",
             "rotunda-telemetry",

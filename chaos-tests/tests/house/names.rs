@@ -65,10 +65,8 @@ const RULES: &[Rule] = &[
             "node/src/grpc",
             "node/src/node.rs",
             "node/src/server.rs",
-            "node/src/raft/",
             "node/src/clock/monitor.rs",
             "node/src/meta/",
-            "node/src/group.rs",
             "node/src/joining.rs",
             "node/src/metrics.rs",
             "deploy/cli/src/nodes/resize.rs",
@@ -85,8 +83,26 @@ const RULES: &[Rule] = &[
     Rule {
         word: "rotunda_grpc::proto",
         within: EVERYWHERE,
-        allowed: &["node/protocol/", "chaos-tests/tests/house/"],
+        allowed: &[
+            "node/protocol/",
+            "node/raft/src/group.rs",
+            "node/raft/src/network",
+            "node/raft/src/peer.rs",
+            "node/raft/src/quorum.rs",
+            "node/raft/src/service.rs",
+            "chaos-tests/tests/house/",
+        ],
         reason: "generated types are only used for communication between processes; the rest uses domain types",
+    },
+    Rule {
+        word: "core_for_tests",
+        within: EVERYWHERE,
+        allowed: &[
+            "node/raft/src/group.rs",
+            "node/src/shards/stop_tests.rs",
+            "chaos-tests/tests/house/",
+        ],
+        reason: "openraft's code is compiled only in node/raft; add a method to `Group`",
     },
     Rule {
         word: "unbounded",

@@ -7,10 +7,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use rotunda_metrics::node as names;
 use rotunda_protocol::proto::raft::peer_frame::Kind;
+use rotunda_raft::peer::Peers;
 use tokio::time::Instant;
 
 use crate::clock::wall::WallClock;
-use crate::raft::peer::Peers;
 
 /// A clock counts as right if it differs from the median of all clocks by at most this much.
 pub const LIMIT: Duration = Duration::from_millis(500);

@@ -94,6 +94,16 @@ impl WallClock {
     }
 }
 
+impl rotunda_raft::Clock for WallClock {
+    fn system_ms(&self) -> i64 {
+        WallClock::system_ms(self)
+    }
+
+    fn is_trusted(&self) -> bool {
+        WallClock::is_trusted(self)
+    }
+}
+
 impl fmt::Debug for WallClock {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut debug = formatter.debug_struct("WallClock");

@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rotunda_raft::peer_status::PeerStatus;
 use rotunda_telemetry::names::{groups, nodes, time_of_day};
 use tokio::time::Instant;
 
 use crate::meta::META_GROUP;
-use crate::raft::peer_status::PeerStatus;
 
 /// How long a node that was never reached must be silent before this is logged: it may still be starting, like the
 /// whole cluster.
@@ -289,7 +289,7 @@ fn remaining_replicas(observation: &Observation, node: u32) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::raft::peer_status::Outage;
+    use rotunda_raft::peer_status::Outage;
 
     /// 14:14:02 on some day.
     const WALL: i64 = 1_797_948_842_000;

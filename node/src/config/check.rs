@@ -6,12 +6,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rotunda_protocol::region;
+use rotunda_raft::config::{Checkpoints, Timing};
 use rotunda_raft_storage::OpenError;
 use rotunda_raft_storage::at_rest::{self, Keys};
 use rotunda_service::listeners;
 use rotunda_telemetry::{logs, traces};
 
-use super::{Checkpoints, Config, ConfigError, RawSettings, Timing, certificates, invalid, invalid_peer};
+use super::{Config, ConfigError, RawSettings, certificates, invalid, invalid_peer};
 use crate::budget::Budget;
 
 /// Minimum memory. With less, RocksDB alone would not work well.

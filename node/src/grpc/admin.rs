@@ -21,13 +21,14 @@ use rotunda_protocol::proto::admin::{
 use rotunda_protocol::rejection::{Rejection, RejectionKind};
 use rotunda_protocol::token::{MAX_TOKEN_VENUES, MAX_VENUES, NewToken};
 use rotunda_protocol::version::{Formats, NETWORK_TOKENS, release};
+use rotunda_raft::proposal::payload_of;
+use rotunda_raft::stop_signal::StopSignal;
 use rotunda_raft_storage::scope;
 use rotunda_raft_storage::{GroupId, Store};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::{ReceiverStream, WatchStream};
 use tonic::{Request, Response, Status};
 
-use super::StopSignal;
 use super::connections::CallerInfo;
 use super::routers::Routers;
 use crate::calendar;
@@ -571,9 +572,6 @@ pub fn audited(entry: &rotunda_raft_storage::Entry) -> AuditedEntry {
     AuditedEntry {
         index: entry.log_id.index,
         term: entry.log_id.committed_leader_id().term,
-        payload: match &entry.payload {
-            openraft::EntryPayload::Normal(payload) => payload.0.clone(),
-            openraft::EntryPayload::Blank | openraft::EntryPayload::Membership(_) => bytes::Bytes::new(),
-        },
+        payload: payload_of(entry).cloned().unwrap_or_default(),
     }
 }

@@ -11,13 +11,13 @@ use rotunda_protocol::proto::{
     placement::{placement_server, reports_server},
     raft::raft_server,
 };
+use rotunda_raft::peer::FROM_HEADER;
 use rotunda_tls::identity::{Identity, Role};
 use tonic::Status;
 use tonic::codegen::http::HeaderMap;
 use tonic::service::Routes;
 
 use super::connections::CallerInfo;
-use crate::raft::peer::FROM_HEADER;
 
 /// The kind of a caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

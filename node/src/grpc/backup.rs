@@ -12,6 +12,7 @@ use super::admin::{AdminService, leader_hint};
 use crate::meta::META_GROUP;
 use crate::meta::command::{BackupRecord, MetaCommand};
 use crate::shards::Shard;
+use crate::shards::rejection_of;
 
 /// Maximum bytes of a backup's name, which is stored and displayed.
 const MAX_NAME_BYTES: usize = 128;
@@ -42,9 +43,9 @@ impl AdminService {
     /// Returns a log index that covers every acknowledged write of the group.
     pub(super) async fn read_point_of(&self, group: u64) -> Result<ReadPointReply, Status> {
         let point: Result<u64, Rejection> = match group == META_GROUP.0 {
-            true => self.meta.group.read_point().await,
+            true => self.meta.group.read_point().await.map_err(rejection_of),
             false => match self.shards.get(group) {
-                Some(shard) => shard.group.read_point().await,
+                Some(shard) => shard.group.read_point().await.map_err(rejection_of),
                 // The replica may have moved, so the caller should ask another node.
                 None if self.meta.watch().borrow().shards.contains_key(&group) => Err(Rejection::not_leader(None)),
                 None => return Err(no_replica(group)),

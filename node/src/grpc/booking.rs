@@ -18,12 +18,12 @@ use rotunda_protocol::proto::booking::{CommandFrame, QueryReply, QueryRequest, R
 use rotunda_protocol::rejection::Rejection;
 use rotunda_protocol::trace_context::{FrameTraces, TraceContext};
 use rotunda_protocol::version::{self, PROBES};
+use rotunda_raft::stop_signal::StopSignal;
 use rotunda_raft_storage::scope;
 use rotunda_telemetry::traces::{Kind, Span};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tonic::{Request, Response, Status, Streaming};
 
-use super::StopSignal;
 use super::change_streams::{ChangeStreams, NewsStream};
 use crate::budget::{Budget, MemoryLimit, QUERY_UNIT_BYTES};
 use crate::meta::controller::Meta;
@@ -182,7 +182,7 @@ impl BookingService {
         let _reservation = self.reserve_query_memory(&query).await?;
         // After this the applied state includes everything acknowledged so far, and so the log index `at_least` of the
         // request too.
-        shard.group.reads.linearizable().await?;
+        shard.linearizable().await?;
         let answering = Arc::clone(&shard);
         let answered = shard.blocking.run(move || answering.answer(&query)).await;
         match answered {

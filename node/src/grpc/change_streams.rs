@@ -16,13 +16,13 @@ use rotunda_booking::codec;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::live::{PollResult, Watcher};
 use rotunda_protocol::proto::booking::{WatchNews, WatchRequest};
+use rotunda_raft::stop_signal::StopSignal;
 use rotunda_raft_storage::scope;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::{Instant, MissedTickBehavior, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status};
 
-use super::StopSignal;
 use crate::shards::{Shard, Shards};
 
 /// Maximum number of open streams of a node. Further ones are refused with RESOURCE_EXHAUSTED, and the router tries

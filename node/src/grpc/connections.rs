@@ -16,6 +16,7 @@ use bytes::Bytes;
 use futures::StreamExt;
 use rotunda_metrics::tls;
 use rotunda_protocol::{KEEP_ALIVE_INTERVAL, KEEP_ALIVE_TIMEOUT};
+use rotunda_raft::stop_signal::StopSignal;
 use rotunda_tls::identity::{Identity, Role};
 use rotunda_tls::mutual::{HandshakeError, Trust};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -26,8 +27,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::service::Routes;
 use tonic::transport::server::{Connected, TcpIncoming};
 
-pub use self::preface::MAX_NODE_WINDOW_BYTES;
-use super::{StopSignal, refused_connections};
+use super::refused_connections;
 use crate::budget::{Budget, CallerKind, ConnectionPlace, NARROW_WINDOW_BYTES, Window};
 
 /// Maximum number of connections whose callers are being identified. Further ones wait in the listener's backlog.

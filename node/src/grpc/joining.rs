@@ -6,10 +6,10 @@
 
 use std::sync::Arc;
 
-use openraft::EntryPayload;
 use rotunda_protocol::blank;
 use rotunda_protocol::proto::admin::joining_server::{Joining, JoiningServer};
 use rotunda_protocol::proto::admin::{StandingReply, StandingRequest};
+use rotunda_raft::proposal::payload_of;
 use rotunda_raft_storage::Store;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status};
@@ -57,7 +57,7 @@ async fn is_unfounded(meta: &Meta, store: &Store) -> std::io::Result<bool> {
         return Ok(false);
     }
     let log = store.read_log(META_GROUP, 0, LOG_BYTES).await?;
-    Ok(!log.iter().any(|entry| matches!(entry.payload, EntryPayload::Normal(_))))
+    Ok(log.iter().all(|entry| payload_of(entry).is_none()))
 }
 
 #[tonic::async_trait]

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use openraft::EntryPayload;
 use rotunda_protocol::dial::Callee;
 use rotunda_protocol::proto::admin as proto;
 use rotunda_protocol::proto::admin::admin_client::AdminClient;
+use rotunda_raft::proposal::payload_of;
 use tokio::time::Instant;
 
 use super::META_GROUP;
@@ -18,7 +18,7 @@ use super::command::{MetaCommand, NodeRecord};
 use super::map::{MetaState, spread};
 pub use super::replica::Meta;
 use crate::config::Config;
-use crate::group::NodeContext;
+use crate::context::NodeContext;
 use crate::shards::Shards;
 
 /// Interval between attempts to found the cluster and to register this node.
@@ -135,7 +135,7 @@ impl Controller {
         if is_founder && self.config.peers.keys().next() == Some(&self.config.node_id) {
             self.meta
                 .group
-                .bootstrap(self.config.peers.keys().map(|node| (u64::from(*node), *node)))
+                .bootstrap(self.config.peers.keys().map(|node| (u64::from(*node), *node)).collect())
                 .await?;
         }
         Ok(())
@@ -173,10 +173,10 @@ impl Controller {
             };
             next = last.log_id.index + 1;
             for entry in &entries {
-                let EntryPayload::Normal(payload) = &entry.payload else {
+                let Some(payload) = payload_of(entry) else {
                     continue;
                 };
-                let named = match MetaCommand::decode(&payload.0) {
+                let named = match MetaCommand::decode(payload) {
                     Ok(MetaCommand::Bootstrap { nodes, .. }) => nodes,
                     Ok(MetaCommand::AddNode { node, grpc }) => vec![(node, grpc)],
                     Ok(MetaCommand::RegisterNode(record)) => vec![(record.id, record.grpc)],

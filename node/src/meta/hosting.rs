@@ -81,7 +81,10 @@ impl Controller {
             let shard = self.start_replica(id, record, started).await?;
             let is_first = map.established_replicas(id).next() == Some((replica, node));
             if is_first && is_founding(map, id, replica) {
-                shard.group.bootstrap(map.established_replicas(id)).await?;
+                shard
+                    .group
+                    .bootstrap(map.established_replicas(id).into_iter().collect())
+                    .await?;
             }
         }
         Ok(())
@@ -105,7 +108,7 @@ impl Controller {
         );
         group.spawn_task(
             format!("membership changes of shard {id}"),
-            Arc::clone(group).reconcile_members(Arc::clone(&self.meta)),
+            Arc::clone(group).reconcile_members(Arc::clone(&self.meta) as _),
         );
         Ok(shard)
     }

@@ -1,5 +1,5 @@
 //! Jobs that move, add or remove one replica of a shard. The meta group stores only the goal; the shard's leader does
-//! the work (`crate::group::membership`), so any leader of either group can continue a job.
+//! the work (`rotunda_raft::group::membership`), so any leader of either group can continue a job.
 //!
 //! While a job is open, the map lists the replica that joins and the one that leaves. Nodes delete a replica only when
 //! the map no longer lists it. A job therefore ends only after the shard has committed its final members: no replica is

@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use rotunda_protocol::dial::{Callee, Dial};
 use rotunda_protocol::proto::admin::ReadPointRequest;
 use rotunda_protocol::proto::admin::admin_client::AdminClient;
 use rotunda_protocol::rejection::Rejection;
 use rotunda_protocol::version::PLACEMENT;
-use rotunda_raft_storage::Payload;
+use rotunda_raft::group::{ChangeOutcome, Group, MapWatch, MemberSource};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -20,9 +21,10 @@ use super::command::MetaCommand;
 use super::jobs::JobOutcome;
 use super::machine::MetaMachine;
 use super::map::MetaState;
+use super::wanted_members::WatchedMap;
 use super::{META_GROUP, version};
 use crate::config::Config;
-use crate::group::{Group, MemberSource, NodeContext};
+use crate::context::NodeContext;
 
 /// A proposal that takes longer has no quorum.
 const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(4);
@@ -47,7 +49,7 @@ type VenueShards = std::collections::HashMap<u32, u64>;
 /// See the module.
 pub struct Meta {
     /// The group.
-    pub group: Arc<Group<MetaMachine>>,
+    pub group: Arc<Group>,
     map: watch::Receiver<MetaState>,
     venue_shards: ArcSwap<VenueShards>,
     started: Instant,
@@ -74,10 +76,10 @@ impl Meta {
             .map(|found| found.replica_id);
         let replica = found.unwrap_or(replica);
         let founders = config.peers.keys().map(|node| (u64::from(*node), *node));
-        let members = founders.chain([(replica, config.node_id)]);
-        let machine = MetaMachine::new(publish);
+        let members = founders.chain([(replica, config.node_id)]).collect();
+        let machine = Box::new(MetaMachine::new(publish));
         let meta = Arc::new(Self {
-            group: Group::start(context, META_GROUP.0, replica, members, machine).await?,
+            group: context.start_group(META_GROUP.0, replica, members, machine).await?,
             map,
             venue_shards: ArcSwap::default(),
             started: Instant::now(),
@@ -88,7 +90,7 @@ impl Meta {
         });
         meta.group.spawn_task(
             "membership changes of the meta group".to_owned(),
-            Arc::clone(&meta.group).reconcile_members(Arc::clone(&meta)),
+            Arc::clone(&meta.group).reconcile_members(Arc::<Self>::clone(&meta)),
         );
         Ok(meta)
     }
@@ -101,12 +103,7 @@ impl Meta {
 
     /// Waits until a node that has just started has applied its log of the meta group; see [`REPLAY_TIMEOUT`].
     pub async fn until_replayed(&self) {
-        let wait = self.group.raft.wait(None);
-        let replayed = wait.metrics(
-            |metrics| metrics.last_applied.as_ref().map(|applied| applied.index) >= metrics.last_log_index,
-            "the replay of the log",
-        );
-        let _ = tokio::time::timeout_at(self.started + REPLAY_TIMEOUT, replayed).await;
+        let _ = tokio::time::timeout_at(self.started + REPLAY_TIMEOUT, self.group.until_replayed()).await;
     }
 
     /// On the leader, waits until a new cluster has its initial version; see [`FOUNDING_TIMEOUT`]. A venue or token that
@@ -127,10 +124,9 @@ impl Meta {
                 true => self.group.read_point().await.ok()?,
                 false => self.read_point_of_leader().await?,
             };
-            let wait = self.group.raft.wait(None);
-            wait.applied_index_at_least(Some(index), "a current map").await.ok()
+            self.group.until_applied(index).await.then_some(())
         };
-        matches!(tokio::time::timeout(CONFIRM_TIMEOUT, confirmed).await, Ok(Some(_)))
+        matches!(tokio::time::timeout(CONFIRM_TIMEOUT, confirmed).await, Ok(Some(())))
     }
 
     async fn read_point_of_leader(&self) -> Option<u64> {
@@ -190,8 +186,8 @@ impl Meta {
         let bytes = command
             .encode()
             .map_err(|error| Rejection::malformed(error.to_string()))?;
-        match tokio::time::timeout(PROPOSAL_TIMEOUT, self.group.raft.client_write(Payload(bytes.into()))).await {
-            Ok(Ok(response)) => Ok(response.data.0),
+        match tokio::time::timeout(PROPOSAL_TIMEOUT, self.group.proposer().write(bytes.into())).await {
+            Ok(Ok(reply)) => Ok(reply),
             Ok(Err(error)) => Err(Rejection::unknown(error.to_string())),
             Err(_elapsed) => Err(Rejection::unknown("the meta group has no quorum")),
         }
@@ -199,11 +195,11 @@ impl Meta {
 }
 
 impl MemberSource for Meta {
-    fn watch(&self) -> watch::Receiver<MetaState> {
-        self.map.clone()
+    fn watch(&self) -> Box<dyn MapWatch> {
+        Box::new(WatchedMap(self.map.clone()))
     }
 
-    async fn confirm(&self, group: u64, members: &BTreeSet<u64>) -> bool {
+    fn confirm<'a>(&'a self, group: u64, members: &'a BTreeSet<u64>) -> BoxFuture<'a, bool> {
         let (version, next_replica) = {
             let map = self.map.borrow();
             (map.cluster_version.number(), map.next_replica)
@@ -211,10 +207,14 @@ impl MemberSource for Meta {
         // The meta leader of an older cluster may refuse `ReadPoint` to nodes. Such a cluster has no jobs. If it has
         // been upgraded since this map, its first move has added a replica whose id this map has not issued.
         let may_skip = version < PLACEMENT && group != META_GROUP.0 && members.iter().all(|id| *id < next_replica);
-        may_skip || self.confirm_current().await
+        Box::pin(async move { may_skip || self.confirm_current().await })
     }
 
-    fn record_outcome(&self, group: u64, job: u64, outcome: JobOutcome) {
+    fn record_outcome(&self, group: u64, job: u64, outcome: ChangeOutcome) {
+        let outcome = match outcome {
+            ChangeOutcome::Done => JobOutcome::Done,
+            ChangeOutcome::Cancelled => JobOutcome::Cancelled,
+        };
         self.outcomes.lock().insert(group, (job, outcome));
     }
 }

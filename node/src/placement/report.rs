@@ -5,15 +5,16 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use nix::time::{ClockId, clock_gettime};
-use openraft::async_runtime::watch::WatchReceiver as _;
 use rotunda_protocol::proto::placement::{Job, LedShard, NodeReport, Step};
+use rotunda_raft::group::ChangeProgress;
 
 use crate::config::Config;
-use crate::group::{NodeContext, Wanted};
+use crate::context::NodeContext;
 use crate::leadership_control::LeadershipControl;
 use crate::meta::META_GROUP;
 use crate::meta::controller::Meta;
 use crate::meta::jobs::JobOutcome;
+use crate::meta::wanted_members::wanted_members;
 use crate::shards::{Shard, Shards};
 
 /// The processor time of this process, divided by the cores that it may use.
@@ -75,15 +76,12 @@ impl Reporter {
     fn led_shard(&self, shard: &Shard) -> LedShard {
         let group = &shard.group;
         let bytes = group.reader.approximate_bytes();
-        let members = Arc::clone(&group.raft.metrics().borrow_watched().membership_config);
-        let mut caught_up = group.caught_up();
-        caught_up.retain(|replica, _| members.voter_ids().any(|voter| voter == *replica));
         LedShard {
             shard: group.id,
             term: group.leadership.term(),
             commands: shard.progress.commands(),
             bytes,
-            caught_up: caught_up.into_values().collect(),
+            caught_up: group.caught_up_voters().into_values().collect(),
             job: self.job_progress(shard, bytes),
         }
     }
@@ -91,23 +89,19 @@ impl Reporter {
     /// How far the open job of a shard with `bytes` bytes is.
     fn job_progress(&self, shard: &Shard, bytes: u64) -> Option<Job> {
         let group = &shard.group;
-        let job = Wanted::of(&self.meta.watch().borrow(), group.id).job?;
-        let metrics = group.raft.metrics().borrow_watched().clone();
+        let job = wanted_members(&self.meta.watch().borrow(), group.id).job?;
+        let ChangeProgress {
+            matched,
+            last_log,
+            has_switched,
+        } = group.progress_of(&job);
         let snapshot = job.add.and_then(|add| self.context.transfers.progress(group.id, add));
-        let matched = job.add.and_then(|add| *metrics.replication.as_ref()?.get(&add)?);
         let (copied, total) = match (job.add, &snapshot) {
             (None, _) => (0, 0),
             (Some(_), Some(snapshot)) if snapshot.total > 0 => (snapshot.sent, snapshot.total),
             // The new replica gets the whole log instead of a snapshot. Count its share of the entries.
-            (Some(_), _) => {
-                let (has, of) = (
-                    matched.map_or(0, |id| id.index + 1),
-                    metrics.last_log_index.unwrap_or(0) + 1,
-                );
-                (share(bytes, has, of), bytes)
-            }
+            (Some(_), _) => (share(bytes, matched.map_or(0, |index| index + 1), last_log + 1), bytes),
         };
-        let has_switched = job.has_switched(metrics.membership_config.membership());
         let is_waiting = snapshot.map_or(matched.is_none(), |snapshot| snapshot.waiting);
         let step = match self.meta.outcome_of(group.id, job.id) {
             Some(JobOutcome::Done) => Step::Done,

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::async_runtime::watch::WatchReceiver as _;
 use rotunda_placement::{Action, Move, Planner, Status};
 use rotunda_protocol::proto::placement::{self as proto, NodeReport, Step};
 use rotunda_protocol::rejection::Rejection;
@@ -265,11 +264,9 @@ impl Supervisor {
     }
 
     async fn remove_left_nodes(&self, term: &Term, map: &MetaState, status: &Status) -> Result<(), Rejection> {
-        let members = Arc::clone(&self.meta().group.raft.metrics().borrow_watched().membership_config);
-        let members = members.membership();
+        let voting_nodes = self.meta().group.voting_nodes();
         for node in map.nodes.keys().copied().filter(|node| map.has_left(*node)) {
-            let mut voters = members.voter_ids().filter_map(|voter| members.get_node(&voter));
-            let still_votes = voters.any(|voter| voter.node == node);
+            let still_votes = voting_nodes.contains(&node);
             let is_empty = term.reports.get(&node).is_some_and(|report| report.stored_shards == 0);
             let is_absent = status
                 .silent

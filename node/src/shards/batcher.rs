@@ -10,28 +10,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use openraft::errors::{ClientWriteError, Fatal};
-use openraft::raft::ClientWriteResult;
-use openraft::raft::responder::ProgressResponder;
 use rotunda_booking::codec::{self, EntryBuilder};
 use rotunda_booking::command::Rules;
 use rotunda_booking::time::Timestamp;
 use rotunda_protocol::frame::ReplyRecord;
 use rotunda_protocol::rejection::Rejection;
 use rotunda_protocol::version;
-use rotunda_raft_storage::{Payload, Store, TypeConfig};
+use rotunda_raft::critical_task::spawn_critical;
+use rotunda_raft::leadership::Leadership;
+use rotunda_raft::proposal::{PendingWrite, Proposal, Proposer, WriteError, Written};
+use rotunda_raft_storage::Store;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::command_trace::{CommandTrace, EntryTrace};
-use super::leadership::Leadership;
 use crate::budget::MemoryReservation;
 use crate::clock::stamp::StampClock;
 use crate::clock::wall::WallClock;
-use crate::critical_task::spawn_critical;
 use crate::mutant::mutant;
-use crate::raft::Raft;
-use crate::shards::machine::{AppliedProgress, BookingMachine};
+use crate::shards::machine::AppliedProgress;
 
 #[cfg(test)]
 mod tests;
@@ -197,9 +194,9 @@ impl Submitter {
 pub struct Batcher {
     /// Shard id, for metrics.
     pub shard: u64,
-    /// The Raft group.
-    pub raft: Raft<BookingMachine>,
-    /// Which replica leads it.
+    /// Writes to the log of the shard's group.
+    pub proposer: Proposer,
+    /// Which replica leads the group.
     pub leadership: Arc<Leadership>,
     /// The progress of the applied state, with the log time: the timestamp of the last applied entry.
     pub progress: Arc<AppliedProgress>,
@@ -209,11 +206,11 @@ pub struct Batcher {
     pub store: Store,
 }
 
-type Applied = Result<ClientWriteResult<TypeConfig>, oneshot::error::RecvError>;
+type Applied = Result<Written, WriteError>;
 
 /// An entry that was proposed and is not applied yet.
 struct InFlight {
-    applied: oneshot::Receiver<ClientWriteResult<TypeConfig>>,
+    applied: PendingWrite,
     proposed_at: Instant,
     replies: Vec<ReplyTo>,
     /// The traces of its commands, if any is traced.
@@ -270,7 +267,7 @@ impl Batcher {
                         delayed_until = entry.delay_next_until(others.saturating_sub(previous_others));
                         previous_others = others;
                         if let Some(traced) = entry.traced {
-                            traced.applied(self.shard, &applied);
+                            traced.applied(self.shard, applied.as_ref().ok().map(|written| written.index));
                         }
                         self.deliver_replies(applied, entry.replies);
                     }
@@ -350,20 +347,16 @@ impl Batcher {
         #[expect(clippy::cast_precision_loss, reason = "a count for a histogram")]
         batch_size.record(replies.len() as f64);
         let stamp = clock.stamp(self.leadership.term(), self.progress.now(), self.wall.now_ms());
+        let payload = entry.finish(self.rules(), Timestamp(stamp));
         // The time of the commit is needed only for traces.
-        let (responder, applied, traced) = if traced.is_empty() {
-            let (responder, applied) = ProgressResponder::complete_only();
-            (responder, applied, None)
+        let (proposal, applied, traced) = if traced.is_empty() {
+            let (proposal, applied) = Proposal::new(payload);
+            (proposal, applied, None)
         } else {
-            let (responder, committed, applied) = ProgressResponder::new();
-            (responder, applied, Some(EntryTrace::proposed(traced, committed)))
+            let (proposal, committed, applied) = Proposal::reporting_commit(payload);
+            (proposal, applied, Some(EntryTrace::proposed(traced, committed)))
         };
-        let proposed = self
-            .raft
-            .client_write_ff(Payload(entry.finish(self.rules(), Timestamp(stamp))), Some(responder))
-            .await;
-        if let Err(stopped) = proposed {
-            let stopped: Fatal<TypeConfig> = stopped;
+        if let Err(stopped) = self.proposer.propose(proposal).await {
             for reply in replies {
                 reply.answer(Err(Rejection::unknown(stopped.to_string())));
             }
@@ -396,20 +389,14 @@ impl Batcher {
     }
 
     fn deliver_replies(&self, applied: Applied, replies: Vec<ReplyTo>) {
-        let response = match applied {
-            Ok(Ok(response)) => response,
-            Ok(Err(ClientWriteError::ForwardToLeader(elsewhere))) => {
-                // The entry was refused before it was appended: during a handover, by a new leader that no follower has
-                // answered yet, or by a leader that has lost its majority.
+        let Written { index, reply } = match applied {
+            Ok(written) => written,
+            Err(WriteError::Refused(leader)) => {
                 self.count_failed("lost_leadership", 1);
-                let leader = elsewhere.leader_node.map(|leader| leader.node);
                 return reject_all(replies, &Rejection::not_leader(leader));
             }
-            Ok(Err(ClientWriteError::LogEntryDiscarded(elsewhere))) => {
-                // The entry was appended here, but a later leader's log does not contain it, or covers it with a
-                // snapshot. It may have been committed.
+            Err(WriteError::Discarded(leader)) => {
                 self.count_failed("lost_leadership", 1);
-                let leader = elsewhere.leader_node.map(|leader| leader.node);
                 // `mutant!` is a seeded bug that the simulator's runs must find; in all other builds it is `false`.
                 let rejection = if mutant!(UnknownReportedAsRefused) {
                     Rejection::not_leader(leader)
@@ -421,14 +408,12 @@ impl Batcher {
                 };
                 return reject_all(replies, &rejection);
             }
-            Ok(Err(error)) => return reject_all(replies, &Rejection::unknown(error.to_string())),
-            Err(_dropped) => return reject_all(replies, &Rejection::unknown("the group has stopped")),
+            Err(WriteError::Unknown(error)) => return reject_all(replies, &Rejection::unknown(error.to_string())),
         };
         if replies.is_empty() {
             return; // `fail_timed_out` has answered the commands already.
         }
-        let index = response.log_id.index;
-        match codec::split_replies(response.data.0) {
+        match codec::split_replies(reply) {
             Ok(outcomes) if outcomes.len() == replies.len() => {
                 for (reply, outcome) in replies.into_iter().zip(outcomes) {
                     reply.answer(Ok((index, outcome)));

@@ -8,9 +8,8 @@
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
-use openraft::raft::ClientWriteResult;
 use rotunda_protocol::trace_context::TraceContext;
-use rotunda_raft_storage::{TypeConfig, scope};
+use rotunda_raft_storage::scope;
 use rotunda_telemetry::traces::{Kind, Span};
 use tokio::sync::oneshot;
 
@@ -69,15 +68,11 @@ impl EntryTrace {
         }
     }
 
-    /// Ends the traces of the entry's commands. The entry was just applied, or has failed.
-    pub fn applied(self, shard: u64, applied: &Result<ClientWriteResult<TypeConfig>, oneshot::error::RecvError>) {
+    /// Ends the traces of the entry's commands. The entry was just applied at `index`, or has failed.
+    pub fn applied(self, shard: u64, index: Option<u64>) {
         let now = SystemTime::now();
         // The task that records the commit may run after this one. The entry was then applied quickly.
         let committed = self.committed.get().copied().unwrap_or(now);
-        let index = match applied {
-            Ok(Ok(response)) => Some(response.log_id.index),
-            _ => None,
-        };
         for traced in self.commands {
             let CommandTrace { mut span, received_at } = traced;
             let context = span.context();

@@ -11,11 +11,11 @@ use rotunda_booking::command::CommandIdentity;
 use rotunda_booking::outcome::Reply;
 use rotunda_booking::queries;
 use rotunda_protocol::rejection::Rejection;
+use rotunda_raft::critical_task::spawn_critical;
 use rotunda_raft_storage::{Blocking, StateReader};
 use tokio::sync::mpsc;
 
 use super::batcher::{Submission, Submitter};
-use crate::critical_task::spawn_critical;
 use crate::shards::machine::ViewRows;
 
 /// Maximum number of commands that are looked up in one view of the rows. Lookups run one after another: concurrent

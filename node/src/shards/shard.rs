@@ -14,12 +14,13 @@ use rotunda_booking::queries;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::ServiceDay;
 use rotunda_protocol::rejection::Rejection;
+use rotunda_raft::group::Group;
 use rotunda_raft_storage::{Blocking, ReadError, StateTxn, StateView};
 
 use super::batcher::{Batcher, Submission, Submitter};
 use super::late_retries::{LateRetries, LateRetryWorker};
 use crate::clock::wall::WallClock;
-use crate::group::{Group, NodeContext};
+use crate::context::NodeContext;
 use crate::meta::map::ShardRecord;
 use crate::shards::machine::{AppliedProgress, BookingMachine, ViewRows};
 
@@ -28,7 +29,7 @@ pub struct Shard {
     /// The threads for queries, which may wait for the disk.
     pub blocking: Blocking,
     /// The group.
-    pub group: Arc<Group<BookingMachine>>,
+    pub group: Arc<Group>,
     /// The shard's epoch in the shard map when it was started. It increases when the cluster is restored from a backup.
     pub epoch: u64,
     submitter: Submitter,
@@ -73,10 +74,11 @@ impl Shard {
         #[cfg(feature = "mutants")]
         let machine = machine.with_clock(context.wall.clone());
         let key_filter = machine.key_filter();
-        let group = Group::start(context, id, replica, record.replicas.iter().copied(), machine).await?;
+        let replicas = record.replicas.iter().copied().collect();
+        let group = context.start_group(id, replica, replicas, Box::new(machine)).await?;
         let batcher = Batcher {
             shard: id,
-            raft: group.raft.clone(),
+            proposer: group.proposer(),
             leadership: Arc::clone(&group.leadership),
             progress: Arc::clone(&progress),
             wall: context.wall.clone(),
@@ -107,6 +109,14 @@ impl Shard {
     /// lead. The tasks that answer them end when the shard is dropped.
     pub async fn stop(&self) {
         self.group.stop().await;
+    }
+
+    /// Returns once the applied state includes everything that was acknowledged before the call.
+    ///
+    /// # Errors
+    /// When this replica does not lead, or cannot prove it in time.
+    pub async fn linearizable(&self) -> Result<(), Rejection> {
+        self.group.reads.linearizable().await.map_err(super::rejection_of)
     }
 
     /// A view of the applied state. Blocks on the store.
@@ -165,7 +175,7 @@ impl Shard {
     pub fn poll_watcher(&self, watcher: &mut Watcher) -> Result<(u64, PollResult), ShardError> {
         let poll_cache = |machine: &mut BookingMachine, rows: &StateTxn<'_>| machine.poll_cache(watcher, rows);
         // If reading a row failed here, the view below meets the same error, and reports it.
-        if let Some((index, Ok(Some(result)))) = self.group.live.query(poll_cache) {
+        if let Some((index, Ok(Some(result)))) = self.group.query(poll_cache) {
             return Ok((index, result));
         }
         let view = self.view()?;

@@ -29,6 +29,8 @@ pub const MAX_FILTER_BYTES: usize = 4_096;
 /// Short names in filters, and the `tracing` targets that they stand for. A name can stand for several.
 const SHORT_NAMES: &[(&str, &str)] = &[
     ("node", "rotunda_node"),
+    // Filters match the beginning of a target: without the colons, this one would cover `rotunda_raft_storage`.
+    ("node", "rotunda_raft::"),
     ("router", "rotunda_router"),
     ("protocol", "rotunda_protocol"),
     ("protocol", "rotunda_grpc"),
@@ -201,13 +203,14 @@ fn parse(filter: &str) -> Result<EnvFilter, LogError> {
     })
 }
 
-/// Expands a short name: `node=debug` becomes `rotunda_node=debug`.
+/// Expands a short name: `node=debug` becomes `rotunda_node=debug,rotunda_raft::=debug`.
 fn expand_name(directive: &str) -> String {
     let end = directive.find(['=', ':', '[']).unwrap_or(directive.len());
     let (name, rest) = directive.split_at(end);
     let targets = SHORT_NAMES.iter().filter(|(short, _)| *short == name);
     // A part of a filter without a level is expanded, too: `node` alone means `rotunda_node`.
-    let expanded: Vec<String> = targets.map(|(_, long)| format!("{long}{rest}")).collect();
+    let expand = |(_, long): &(&str, &str)| format!("{long}{rest}").replace("::::", "::");
+    let expanded: Vec<String> = targets.map(expand).collect();
     if expanded.is_empty() {
         directive.to_owned()
     } else {

@@ -6,12 +6,10 @@
 //! nothing.
 
 use bytes::{Bytes, BytesMut};
+use rotunda_raft::peer::MAX_NODE_WINDOW_BYTES;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 use crate::budget::CallerKind;
-
-/// Largest window that a node may announce when it calls another node.
-pub const MAX_NODE_WINDOW_BYTES: u32 = 128 << 10;
 
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const FRAME_HEADER_BYTES: usize = 9;

@@ -8,6 +8,10 @@ use rotunda_protocol::client::{ClientConfig, ClusterClient};
 use rotunda_protocol::dial::{Callee, Dial, Secured, Tcp};
 use rotunda_protocol::proto::raft::peer_frame::Kind;
 use rotunda_protocol::proto::raft::raft_server::RaftServer;
+use rotunda_raft::SnapshotTransfers;
+use rotunda_raft::peer::{Caller, MAX_NODE_WINDOW_BYTES, PeerError, Peers};
+use rotunda_raft::rpc::RpcHandlers;
+use rotunda_raft::service::RaftService;
 use rotunda_tls::authority::{Authority, Holder};
 use rotunda_tls::files::Files;
 use tokio::sync::watch;
@@ -19,10 +23,6 @@ use tonic_health::pb::health_client::HealthClient;
 use super::*;
 use crate::budget::CallerKind::{Client, Node};
 use crate::clock::wall::WallClock;
-use crate::grpc::raft::RaftService;
-use crate::raft::network::SnapshotTransfers;
-use crate::raft::peer::{Caller, PeerError, Peers};
-use crate::shards::Shards;
 
 /// Id of the node that listens.
 const CALLED: u32 = 1;
@@ -59,9 +59,9 @@ impl Listener {
         let (stop, signal) = StopSignal::channel();
         let raft = RaftService::new(
             caller(CALLED),
-            Shards::default(),
-            WallClock::system(),
-            Arc::clone(&budget),
+            RpcHandlers::default(),
+            Arc::new(WallClock::system()),
+            Arc::<Budget>::clone(&budget),
             SnapshotTransfers::new(0),
             signal.clone(),
         );

@@ -41,10 +41,13 @@ impl Buffer {
 
 #[test]
 fn short_names_stand_for_our_own_parts() {
-    assert_eq!(expand_name("node=debug"), "rotunda_node=debug");
+    assert_eq!(expand_name("node=debug"), "rotunda_node=debug,rotunda_raft::=debug");
     assert_eq!(expand_name("protocol=warn"), "rotunda_protocol=warn,rotunda_grpc=warn");
     assert_eq!(expand_name("raft=warn"), "openraft=warn");
-    assert_eq!(expand_name("node::shards=trace"), "rotunda_node::shards=trace");
+    assert_eq!(
+        expand_name("node::shards=trace"),
+        "rotunda_node::shards=trace,rotunda_raft::shards=trace"
+    );
     assert_eq!(expand_name("nodes=debug"), "nodes=debug");
     assert_eq!(expand_name("info"), "info");
     assert_eq!(expand_name("brokers=off"), "async_nats=off,lapin=off,rskafka=off");
@@ -119,6 +122,8 @@ fn levels_change_at_run_time_and_go_back_to_the_settings() {
     assert_eq!(levels.filter, "warn,node=debug");
     assert_eq!(levels.configured, "warn");
     assert!(tracing::enabled!(target: "rotunda_node", tracing::Level::DEBUG));
+    assert!(tracing::enabled!(target: "rotunda_raft::group", tracing::Level::DEBUG));
+    assert!(!tracing::enabled!(target: "rotunda_raft_storage::store", tracing::Level::DEBUG));
     assert!(!tracing::enabled!(target: "rotunda_router", tracing::Level::DEBUG));
     assert!(set("node=loud").is_err());
     assert_eq!(show().unwrap(), levels);
