@@ -23,8 +23,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
-use rotunda_booking::idempotency::KeyWindow;
-use rotunda_booking::inventory::Limits;
+use rotunda_inventory::Limits;
+use rotunda_inventory::idempotency::KeyWindow;
 use rotunda_raft::PeerBudget;
 use tokio::sync::Semaphore;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
-use rotunda_booking::idempotency::KeyWindow;
+use rotunda_inventory::idempotency::KeyWindow;
 use rotunda_protocol::dial::Dial;
 use rotunda_raft::SnapshotTransfers;
 use rotunda_raft::config::{Checkpoints, RaftConfig};

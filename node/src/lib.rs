@@ -3,7 +3,7 @@
 //! Start with [`node`], which assembles a node from its parts. [`shards`] takes commands from gRPC streams into the
 //! log, and [`meta`] maintains the shard map: which shard has which venues, and which nodes have its replicas.
 //! [`placement`] moves replicas and leaders. `rotunda-raft` runs the Raft groups.
-//! The booking rules are in `rotunda-booking`; `rotunda-raft-storage` stores the log and the applied
+//! The booking rules are in `rotunda-inventory`; `rotunda-raft-storage` stores the log and the applied
 //! state, as rows of RocksDB.
 
 pub mod admin_http;

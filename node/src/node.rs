@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use rotunda_booking::idempotency::KeyWindow;
+use rotunda_inventory::idempotency::KeyWindow;
 use rotunda_overview::HotSlots;
 use rotunda_protocol::MAX_MESSAGE_BYTES;
 use rotunda_protocol::dial::Dial;

@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use metrics_exporter_prometheus::PrometheusHandle;
-use rotunda_booking::idempotency::KeyWindow;
+use rotunda_inventory::idempotency::KeyWindow;
 use rotunda_protocol::dial::{Dial, Secured, Tcp};
 use rotunda_protocol::proto::booking::booking_server::BookingServer;
 use rotunda_raft::critical_task::spawn_critical;
@@ -281,7 +281,7 @@ async fn open_store(config: &Config, store_bytes: usize) -> anyhow::Result<Store
         memory_bytes: store_bytes,
         keep_log_entries: config.keep_log_entries,
         keys: config.keys.clone(),
-        ordered_tables: rotunda_booking::rows::ORDERED_TABLES,
+        ordered_tables: rotunda_inventory::rows::ORDERED_TABLES,
         ..StoreConfig::new(&config.data, identity)
     };
     Ok(tokio::task::spawn_blocking(move || Store::open(settings)).await??)

@@ -4,7 +4,7 @@
 //!
 //! Each router probes on its own, under an id that it chooses at random at startup, because reachability differs
 //! between routers. The intervals are jittered, so that routers that start together do not probe at the same time. In
-//! the shard, a probe leaves one row of bounded size (`node/booking/src/state/reserve.rs`).
+//! the shard, a probe leaves one row of bounded size (`node/inventory/src/probes/rows.rs`).
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};

@@ -4,7 +4,7 @@
 //! [`check`] prepares a saved history once as [`Evidence`] (decoded and replayed logs, indexed keys), then asks every
 //! [`Invariant`] of the [`registry`] for its [`Verdict`].
 //!
-//! No invariant uses the result of another, or the rules of `rotunda_booking::inventory`. Each computes what it needs
+//! No invariant uses the result of another, or the rules of `rotunda_inventory`. Each computes what it needs
 //! from commands and replies, so that a mistake in the product cannot hide itself. The exception is `state_hash`, which
 //! compares the replicas with a replay of the logs by the product's own rules. If the history does not contain the
 //! replies to a log entry, all invariants use those of the replay. The invariants of orders (`orders`) also read the

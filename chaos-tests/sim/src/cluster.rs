@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use rotunda_booking::idempotency::KeyWindow;
-use rotunda_booking::inventory::recompute_state_hash;
+use rotunda_inventory::idempotency::KeyWindow;
+use rotunda_inventory::recompute_state_hash;
 use rotunda_node::clock::wall::WallClock;
 use rotunda_node::meta::META_GROUP;
 use rotunda_node::shards::Shards;

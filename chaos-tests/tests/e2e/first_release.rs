@@ -14,13 +14,13 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use reqwest::Method;
-use rotunda_booking::rows::ORDERED_TABLES;
 use rotunda_chaos::binaries;
 use rotunda_chaos::cluster::{Builder, Cluster};
 use rotunda_chaos::report::print_uncaptured;
 use rotunda_chaos::visitor::{Request, Visitor};
 use rotunda_chaos::wait;
 use rotunda_history::answers::Answer;
+use rotunda_inventory::rows::ORDERED_TABLES;
 use rotunda_node::budget::Budget;
 use rotunda_node::shards::machine::{AppliedProgress, BookingMachine};
 use rotunda_protocol::version::PLACEMENT;

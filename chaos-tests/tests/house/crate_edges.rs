@@ -25,6 +25,8 @@ const EDGES: &[(&str, &[&str])] = &[
     ("rotunda-tls", &["rotunda-metrics"]),
     ("rotunda-booking", &["rotunda-booking-derive", "rotunda-mutant"]),
     ("rotunda-booking-derive", &[]),
+    // Routers, relays and the client library must not depend on it, so that a changed rule does not recompile them.
+    ("rotunda-inventory", &["rotunda-booking", "rotunda-mutant"]),
     ("rotunda-placement", &[]),
     ("rotunda-raft-storage", &["rotunda-metrics", "rotunda-mutant"]),
     (
@@ -45,6 +47,7 @@ const EDGES: &[(&str, &[&str])] = &[
         "rotunda-node",
         &[
             "rotunda-booking",
+            "rotunda-inventory",
             "rotunda-metrics",
             "rotunda-mutant",
             "rotunda-overview",
@@ -119,7 +122,7 @@ const EDGES: &[(&str, &[&str])] = &[
     (
         "rotunda-backup",
         &[
-            "rotunda-booking",
+            "rotunda-inventory",
             "rotunda-node",
             "rotunda-protocol",
             "rotunda-raft-storage",
@@ -146,7 +149,12 @@ const EDGES: &[(&str, &[&str])] = &[
     // Simulated and real clusters share the invariants, so these depend on neither.
     (
         "rotunda-history",
-        &["rotunda-booking", "rotunda-payments", "rotunda-protocol"],
+        &[
+            "rotunda-booking",
+            "rotunda-inventory",
+            "rotunda-payments",
+            "rotunda-protocol",
+        ],
     ),
     // Long runs use an optimised build, so the simulator depends neither on the router nor on the harness.
     (
@@ -154,6 +162,7 @@ const EDGES: &[(&str, &[&str])] = &[
         &[
             "rotunda-booking",
             "rotunda-history",
+            "rotunda-inventory",
             "rotunda-mutant",
             "rotunda-node",
             "rotunda-outbox",
@@ -377,16 +386,15 @@ fn restricted_libraries_are_used_by_permitted_crates_only() {
 }
 
 #[test]
-fn booking_depends_only_on_pure_libraries() {
-    let found = dependencies().remove("rotunda-booking").expect("the crate is there");
-    let others: Vec<_> = found
-        .iter()
-        .filter(|on| !BOOKING_DEPENDENCIES.contains(&on.as_str()))
-        .collect();
-    assert!(
-        others.is_empty(),
-        "rotunda-booking must stay pure, but depends on {others:?}"
-    );
+fn booking_and_inventory_depend_only_on_pure_libraries() {
+    let dependencies = dependencies();
+    for name in ["rotunda-booking", "rotunda-inventory"] {
+        let others: Vec<_> = dependencies[name]
+            .iter()
+            .filter(|on| *on != "rotunda-booking" && !BOOKING_DEPENDENCIES.contains(&on.as_str()))
+            .collect();
+        assert!(others.is_empty(), "{name} must stay pure, but depends on {others:?}");
+    }
 }
 
 #[test]

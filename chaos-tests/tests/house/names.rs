@@ -14,7 +14,7 @@ struct Rule {
 }
 
 const EVERYWHERE: &[&str] = &[""];
-const BOOKING: &[&str] = &["node/booking/src/"];
+const BOOKING: &[&str] = &["node/booking/src/", "node/inventory/src/"];
 
 const RULES: &[Rule] = &[
     Rule {

@@ -22,9 +22,11 @@ pub(crate) struct File {
 impl File {
     /// True if the file is only compiled for tests.
     pub(crate) fn is_test(&self) -> bool {
+        // Each feature of the state machine has its own parser for the golden scripts.
+        let is_script = |part| self.path.starts_with("node/inventory/src/") && matches!(part, "script" | "script.rs");
         self.path
             .split('/')
-            .any(|part| part == "tests" || part == "tests.rs" || part.ends_with("_tests.rs"))
+            .any(|part| part == "tests" || part == "tests.rs" || part.ends_with("_tests.rs") || is_script(part))
     }
 
     /// The numbered lines that are compiled into binaries: without comments, and without the inline test module at the

@@ -2,7 +2,7 @@
 //! its rows are used.
 
 use bytes::Bytes;
-use rotunda_booking::inventory::RowsHash as ShardHash;
+use rotunda_inventory::RowsHash as ShardHash;
 use rotunda_node::meta::machine::RowsHash as MetaHash;
 use rotunda_raft_storage::SnapshotCheck;
 

@@ -80,7 +80,7 @@ fn founded() -> MetaState {
 
 /// A backup of a cluster with two shards. The first shard has these rows, the second has none.
 async fn backup(location: &Location, rows: OwnedRows) -> Manifest {
-    let mut hash = rotunda_booking::inventory::RowsHash::default();
+    let mut hash = rotunda_inventory::RowsHash::default();
     for (key, value) in &rows {
         hash.add(key, value);
     }

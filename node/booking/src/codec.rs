@@ -5,7 +5,7 @@
 //! [`split_replies`] splits encoded replies, so a node can add a command to the log, and return its reply, without
 //! decoding either. Decoders never panic, whatever the input, and allocate at most a small multiple of its size.
 //!
-//! Values of rows use the same layouts behind a version byte of their own (see `state`).
+//! Values of rows use the same layouts behind a version byte of their own (see `values` in `rotunda-inventory`).
 
 mod entry;
 mod layout;
@@ -16,9 +16,8 @@ pub mod wire;
 
 use bytes::Bytes;
 
-pub(crate) use self::entry::RepliesBuilder;
-pub use self::entry::{EntryBuilder, decode_entry, encode_entry, encode_replies, split_replies};
-pub(crate) use self::outcome::OUTCOME_BOOKING;
+pub use self::entry::{EntryBuilder, RepliesBuilder, decode_entry, encode_entry, encode_replies, split_replies};
+pub use self::outcome::OUTCOME_BOOKING;
 use self::wire::{Reader, Wire, Writer};
 use crate::command::{Actor, Command, CommandIdentity, Operation, Rules};
 use crate::ids::VenueNo;

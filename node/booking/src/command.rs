@@ -66,7 +66,7 @@ pub struct Command {
     pub venue: VenueNo,
     /// Who sent it, for the venue's audit log. `None` if the command is not recorded there, as for anonymous visitors
     /// and the leader's own commands. The actor's role also decides which sales the command may cancel (see
-    /// `commands/cancel.rs`).
+    /// `bookings/cancel.rs` in `rotunda-inventory`).
     pub actor: Option<Box<Actor>>,
     /// The operation and its arguments.
     pub operation: Operation,
@@ -413,7 +413,7 @@ impl Operation {
 
     /// Whether applying the operation reads only single rows that are cached. All other operations may read ranges of
     /// rows, or rows that have no cache. These come from the store, so all earlier changes must be written to it first.
-    pub(crate) const fn reads_only_cached_rows(&self) -> bool {
+    pub const fn reads_only_cached_rows(&self) -> bool {
         matches!(
             self,
             Self::Hold(_)

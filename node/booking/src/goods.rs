@@ -1,5 +1,5 @@
 //! Goods in bookings: items, donations and gift cards, which are sold without a slot. This module has the types that
-//! routers and nodes share. `commands/goods.rs` has the rules, and [`crate::catalogue::GoodDefinition`] says what a
+//! routers and nodes share. `rotunda-inventory` has the rules, and [`crate::catalogue::GoodDefinition`] says what a
 //! venue offers.
 //!
 //! A booking stores its goods apart from its slot lines. Both have line numbers, so that one list names what to cancel:

@@ -174,7 +174,7 @@ impl TicketId {
 }
 
 /// The number in up to eight big-endian bytes.
-pub(crate) fn big_endian(bytes: &[u8]) -> u64 {
+pub fn big_endian(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte))
 }
 

@@ -1,20 +1,18 @@
-//! The booking rules: a pure, deterministic state machine without clock, I/O, async or randomness.
+//! The types of booking, which routers, relays and nodes share, with their binary layouts. The crate is pure: it has no
+//! clock, I/O, async or randomness. The state machine that applies commands and answers queries is `rotunda-inventory`.
 //!
-//! A node passes log entries to [`inventory::Inventory::apply`], together with the rows of one shard, and gets the
-//! replies; the changes are written to the same rows. A router reads the catalogue file with [`catalogue`], builds
-//! [`command::Command`]s and [`query::Query`]s, and exchanges them with nodes in the layouts of [`codec`]. `keys` and
-//! `state` define what is stored and where.
+//! A router reads the catalogue file with [`catalogue`], builds [`command::Command`]s and [`query::Query`]s, and
+//! exchanges them with nodes in the layouts of [`codec`].
 //!
 //! Most modules are of one of three kinds:
-//! - types shared by routers and nodes: [`command`], [`outcome`], [`query`], [`catalogue`], [`ids`], [`time`],
-//!   [`money`], [`claim`], and [`codec`];
-//! - the state machine: [`inventory`], `commands`, `pools`, [`idempotency`], `ledger`, `outbox`, [`queries`], [`live`],
-//!   over [`rows`];
-//! - what is computed before a command is proposed: the importer validates catalogue files ([`catalogue::validate()`]),
-//!   and the leader plans slots ([`calendar`]).
+//! - types that all features use: [`command`], [`outcome`], [`query`], [`ids`], [`time`], [`money`], and [`codec`];
+//! - the types of one feature, such as [`orders`] or [`vouchers`]. Its rules are in the folder of the same name in
+//!   `rotunda-inventory`;
+//! - computations that are also needed outside of the state machine: the importer validates catalogue files
+//!   ([`catalogue::validate()`]), the leader plans slots ([`calendar`]), and routers show prices ([`pricing`]).
 //!
-//! Applying an entry never uses tables that ship with a library (time zones, currencies, Unicode): replicas may run
-//! binaries with different versions of them.
+//! Code that the state machine calls never uses tables that ship with a library (time zones, currencies, Unicode):
+//! replicas may run binaries with different versions of them.
 
 // `#[derive(Wire)]` names this crate in the same way here as in other crates.
 extern crate self as rotunda_booking;
@@ -26,33 +24,22 @@ pub mod catalogue;
 pub mod claim;
 pub mod codec;
 pub mod command;
-mod commands;
 pub mod goods;
-pub mod idempotency;
 pub mod ids;
-pub mod invariants;
-pub mod inventory;
 pub mod invoices;
-mod keys;
 pub mod ledger;
 pub mod live;
 pub mod money;
 mod mutant;
 pub mod orders;
-mod outbox;
 pub mod outcome;
-mod pools;
 pub mod pricing;
-pub mod queries;
 pub mod query;
 pub mod reference;
 pub mod relay;
-pub mod rows;
 pub mod staff;
-mod state;
 pub mod ticket_key;
 pub mod time;
-mod views;
 pub mod vouchers;
 
 #[cfg(test)]

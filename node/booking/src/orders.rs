@@ -17,12 +17,13 @@
 //! decides the sale for all legs: before it the order can abort, after it the order cannot. While it is unknown whether
 //! a payment was captured, the order waits.
 //!
-//! Gift cards, a promo code and a payment at a counter are *debits* of the order, see `debit`. An order that is done can exchange its places for others, see `exchange`, and cancel them.
+//! Gift cards, a promo code and a payment at a counter are *debits* of the order, see `debit`. An order that is done
+//! can exchange its places for others, see `exchange`, and cancel them.
 //!
 //! [`Order`], [`Leg`] and [`Instruction`] are pure: they access neither storage nor a clock. `tests` searches all
 //! interleavings of a small world: lost answers, repeated and late requests, two concurrent payments, cancellations,
 //! and a provider that refuses. The log contains [`OrderCommand`]s with [`Report`]s, the home stores an
-//! [`OrderRecord`], and `commands/orders` applies the commands to it.
+//! [`OrderRecord`], and `rotunda-inventory` applies the commands to it.
 
 mod command;
 mod debit;

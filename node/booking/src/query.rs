@@ -295,6 +295,9 @@ impl Query {
     }
 }
 
+/// Maximum number of service days in one availability answer; later days are left out.
+pub const MAX_AVAILABILITY_DAYS: i32 = 366;
+
 /// Maximum number of service days in a report; later days are left out.
 pub const MAX_REPORT_DAYS: i32 = 366;
 
@@ -335,7 +338,7 @@ impl EventPosition {
     }
 
     /// The position at which a reader would in fact continue: no event has the number 0, or is in a later row.
-    pub(crate) fn valid(self) -> Self {
+    pub fn valid(self) -> Self {
         Self {
             row: self.row,
             next: self.next.max(self.row).max(1),

@@ -4,7 +4,7 @@
 //! A reference consists of the last word of the venue's id, five Crockford base 32 characters, and a check character
 //! that detects any single wrong character and any two swapped neighbours. The five characters encode 25 bits of the
 //! booking's sequence number, permuted so that consecutive numbers look unrelated. References repeat after 33 million
-//! sequence numbers, which last nearly every venue for two years (see `inventory/transaction.rs`).
+//! sequence numbers, which last nearly every venue for two years (see `SEQ_MILLIS` in `rotunda-inventory`).
 
 use std::ops::Deref;
 
@@ -130,14 +130,14 @@ fn word_of(slug: &str) -> impl Iterator<Item = u8> {
 }
 
 /// The sequence numbers below `next` with these last 25 bits, newest first.
-pub(crate) fn candidates(seq: u32, next: u64) -> impl Iterator<Item = u64> {
+pub fn candidates(seq: u32, next: u64) -> impl Iterator<Item = u64> {
     let (seq, period) = (u64::from(seq & MASK), u64::from(MASK) + 1);
     let rounds = next.saturating_sub(seq).div_ceil(period);
     (0..rounds).rev().map(move |round| seq + round * period)
 }
 
 /// The reference of a booking, stored inline without allocation.
-pub(crate) struct Reference {
+pub struct Reference {
     bytes: [u8; MAX_LENGTH],
     length: usize,
 }
@@ -152,7 +152,7 @@ impl Deref for Reference {
 
 impl Reference {
     /// The reference of the booking with this sequence number.
-    pub(crate) fn new(slug: &str, seq: u64) -> Self {
+    pub fn new(slug: &str, seq: u64) -> Self {
         let mut reference = Self {
             bytes: [0; MAX_LENGTH],
             length: 0,

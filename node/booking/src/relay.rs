@@ -4,7 +4,7 @@
 //! in that venue's outbox. Both are rows of the same shard, so a backup has events and positions of the same moment.
 //! The shards also store the [`Subscription`]s of webhooks and the [`MailTemplate`]s of venues.
 //!
-//! This module has only types. `commands::relay` and `queries::relay` have the rules, and the crate `router/relay/outbox`
+//! This module has only types. `rotunda-inventory` has the rules, and the crate `router/relay/outbox`
 //! uses them. All of this exists from cluster version 7 on.
 
 use crate::codec::wire::Wire;

@@ -269,7 +269,7 @@ impl Booked {
 }
 
 /// The element with this key in a sorted list, which is inserted if it is missing.
-pub(crate) fn sum_of<K: Ord, V: Default>(sums: &mut Vec<(K, V)>, key: K) -> &mut V {
+pub fn sum_of<K: Ord, V: Default>(sums: &mut Vec<(K, V)>, key: K) -> &mut V {
     let found = sums.binary_search_by(|(known, _)| known.cmp(&key));
     let position = found.unwrap_or_else(|position| {
         sums.insert(position, (key, V::default()));

@@ -145,7 +145,7 @@ pub fn unit_tag(product: &str, unit: &str) -> u16 {
 
 /// The tag for a ticket's code. Tickets that were issued under the first release's rules get none, so that their codes
 /// stay the same. Only their serials fit into 32 bits, because later serials follow the clock.
-pub(crate) fn unit_tag_of(ticket: &TicketView) -> Option<u16> {
+pub fn unit_tag_of(ticket: &TicketView) -> Option<u16> {
     (ticket.serial > u64::from(u32::MAX)).then(|| unit_tag(&ticket.slot.product, &ticket.unit))
 }
 

@@ -13,11 +13,11 @@ use crate::codec::wire::Wire;
 /// Milliseconds in a second.
 const SECOND: i64 = 1_000;
 /// Milliseconds in a minute.
-pub(crate) const MINUTE: i64 = 60 * SECOND;
+pub const MINUTE: i64 = 60 * SECOND;
 /// Milliseconds in an hour.
-pub(crate) const HOUR: i64 = 60 * MINUTE;
+pub const HOUR: i64 = 60 * MINUTE;
 /// Milliseconds in 24 hours.
-pub(crate) const DAY: i64 = 24 * HOUR;
+pub const DAY: i64 = 24 * HOUR;
 /// UTC offsets stay below this many minutes in either direction, because RFC 3339 allows at most 23:59.
 const OFFSET_LIMIT: i16 = 24 * 60;
 

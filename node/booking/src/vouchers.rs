@@ -5,7 +5,7 @@
 //! one use of a code with a *debit* ([`crate::orders::Debit`]). One shard orders all debits of a voucher, so concurrent
 //! orders cannot overspend it.
 //!
-//! This module has the types. `commands/vouchers` applies the commands. The booking rules know no networks: routers
+//! This module has the types. `rotunda-inventory` applies the commands. The booking rules know no networks: routers
 //! check that an order and its vouchers belong to the same one.
 
 mod command;

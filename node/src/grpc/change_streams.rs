@@ -14,7 +14,7 @@ use futures::{Stream, StreamExt};
 use metrics::{Gauge, counter, gauge};
 use rotunda_booking::codec;
 use rotunda_booking::ids::VenueNo;
-use rotunda_booking::live::{PollResult, Watcher};
+use rotunda_inventory::live::{PollResult, Watcher};
 use rotunda_protocol::proto::booking::{WatchNews, WatchRequest};
 use rotunda_raft::stop_signal::StopSignal;
 use rotunda_raft_storage::scope;

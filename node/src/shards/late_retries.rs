@@ -9,7 +9,7 @@ use metrics::Counter;
 use rotunda_booking::codec;
 use rotunda_booking::command::CommandIdentity;
 use rotunda_booking::outcome::Reply;
-use rotunda_booking::queries;
+use rotunda_inventory::queries;
 use rotunda_protocol::rejection::Rejection;
 use rotunda_raft::critical_task::spawn_critical;
 use rotunda_raft_storage::{Blocking, StateReader};

@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use rotunda_booking::codec;
-use rotunda_booking::idempotency::{KeyFilter, KeyWindow};
-use rotunda_booking::inventory::Inventory;
-use rotunda_booking::live::{PollResult, Watcher};
-use rotunda_booking::rows::{ReadRows, Rows, RowsError};
+use rotunda_inventory::Inventory;
+use rotunda_inventory::idempotency::{KeyFilter, KeyWindow};
+use rotunda_inventory::live::{PollResult, Watcher};
+use rotunda_inventory::rows::{ReadRows, Rows, RowsError};
 use rotunda_raft_storage::{Machine, MachineError, ReadError, RowVisitor, StateTxn, StateView};
 
 use crate::budget::Budget;

@@ -4,10 +4,10 @@
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::invoices::Document;
 use rotunda_booking::ledger::{Account, LedgerLine};
-use rotunda_booking::queries;
 use rotunda_booking::query::{Answer, MAX_LEDGER_LINES, Query};
-use rotunda_booking::rows::MapRows;
 use rotunda_booking::vouchers::{GiftCard, MAX_PAGE, PromoCode, VoucherAnswer, VoucherQuery};
+use rotunda_inventory::queries;
+use rotunda_inventory::rows::MapRows;
 
 use crate::documents::{page_of, page_query};
 

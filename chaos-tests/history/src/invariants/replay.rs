@@ -5,16 +5,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rotunda_booking::command::{Entry, Operation};
-use rotunda_booking::idempotency::KeyWindow;
 use rotunda_booking::ids::{BookingId, VenueNo};
-use rotunda_booking::inventory::{Inventory, Limits};
 use rotunda_booking::ledger::Account;
 use rotunda_booking::orders::{OrderId, OrderView};
 use rotunda_booking::outcome::{BookingView, Outcome, Reply};
-use rotunda_booking::queries;
 use rotunda_booking::query::{Answer, EventKind, EventPosition, MAX_EVENTS, Query};
 use rotunda_booking::relay::{FeedEvent, RelayAnswer, RelayQuery};
-use rotunda_booking::rows::MapRows;
+use rotunda_inventory::idempotency::KeyWindow;
+use rotunda_inventory::queries;
+use rotunda_inventory::rows::MapRows;
+use rotunda_inventory::{Inventory, Limits};
 
 use super::books::{VenueBooks, posted};
 use super::evidence::catalogue_of;

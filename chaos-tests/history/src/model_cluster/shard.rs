@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use rotunda_booking::codec;
 use rotunda_booking::command::{Command, Entry, Operation, Rules};
 use rotunda_booking::ids::{BookingId, SlotRef, TicketId, VenueNo};
-use rotunda_booking::inventory::{Inventory, Limits};
 use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::{Outcome, Reply};
-use rotunda_booking::queries::{self, MAX_AVAILABILITY_DAYS};
+use rotunda_booking::query::MAX_AVAILABILITY_DAYS;
 use rotunda_booking::query::{Answer, EventKind, Query};
 use rotunda_booking::relay::SinkId;
-use rotunda_booking::rows::MapRows;
 use rotunda_booking::time::{ServiceDay, Timestamp};
+use rotunda_inventory::queries;
+use rotunda_inventory::rows::MapRows;
+use rotunda_inventory::{Inventory, Limits};
 
 use super::catalogue::{self, START_MS};
 use crate::deliveries::{FinalSink, Receipt, ReceiptResult};

@@ -125,14 +125,14 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, CodecError> {
 
 /// Collects encoded replies.
 #[derive(Debug)]
-pub(crate) struct RepliesBuilder {
+pub struct RepliesBuilder {
     writer: Writer,
     count: u32,
 }
 
 impl RepliesBuilder {
     /// Creates an empty builder with capacity for the replies to this many commands.
-    pub(crate) fn for_commands(commands: usize) -> Self {
+    pub fn for_commands(commands: usize) -> Self {
         let mut writer = Writer::versioned(VERSION, 1 + LENGTH + commands * 256);
         writer.put(&0u32);
         Self { writer, count: 0 }
@@ -142,7 +142,7 @@ impl RepliesBuilder {
     ///
     /// # Errors
     /// If `write` fails. The builder must then be discarded.
-    pub(crate) fn add<E>(&mut self, write: impl FnOnce(&mut Writer) -> Result<(), E>) -> Result<(), E> {
+    pub fn add<E>(&mut self, write: impl FnOnce(&mut Writer) -> Result<(), E>) -> Result<(), E> {
         let at = self.writer.position();
         self.writer.put(&0u32);
         self.writer.put(&VERSION);
@@ -155,7 +155,7 @@ impl RepliesBuilder {
     }
 
     /// Returns the encoded replies.
-    pub(crate) fn finish(mut self) -> Bytes {
+    pub fn finish(mut self) -> Bytes {
         self.writer.patch(1, &self.count.to_be_bytes());
         self.writer.finish().into()
     }

@@ -223,4 +223,4 @@ impl Wire for BookingView {
 }
 
 /// The number of [`crate::outcome::Outcome::Booking`].
-pub(crate) const OUTCOME_BOOKING: u8 = 0;
+pub const OUTCOME_BOOKING: u8 = 0;

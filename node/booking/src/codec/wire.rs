@@ -211,7 +211,8 @@ pub trait Wire {
     {
         Self::read(reader).map(drop)
     }
-    /// The first byte of a row with this value: the oldest layout that can represent it. See `state`.
+    /// The first byte of a row with this value: the oldest layout that can represent it. See `values` in
+    /// `rotunda-inventory`.
     fn row_version(&self) -> u8 {
         1
     }

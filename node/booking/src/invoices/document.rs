@@ -30,7 +30,7 @@ impl DocumentKind {
 
     /// The printed number: `TIDES-000042` for an invoice, `TIDES-C000042` for a credit note. The part after the last
     /// hyphen tells the kinds apart, so different series never print the same number.
-    pub(super) fn number(self, series: &str, serial: u64) -> String {
+    pub fn number(self, series: &str, serial: u64) -> String {
         match self {
             Self::Invoice => format!("{series}-{serial:06}"),
             Self::CreditNote => format!("{series}-C{serial:06}"),
@@ -38,7 +38,7 @@ impl DocumentKind {
     }
 
     /// The kind and serial in a printed number.
-    pub(super) fn parse(number: &str) -> Option<(Self, u64)> {
+    pub fn parse(number: &str) -> Option<(Self, u64)> {
         let (_, end) = number.rsplit_once('-')?;
         match end.strip_prefix(['C', 'c']) {
             Some(serial) => Some((Self::CreditNote, serial.parse().ok()?)),
@@ -108,7 +108,7 @@ impl Document {
     }
 
     /// Number of documents of a kind that the venue had issued up to and including this one.
-    pub(super) fn issued(&self, kind: DocumentKind) -> u64 {
+    pub fn issued(&self, kind: DocumentKind) -> u64 {
         if kind == self.kind {
             self.serial
         } else {

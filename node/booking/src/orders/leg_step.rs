@@ -53,7 +53,7 @@ impl OrderRecord {
     }
 
     /// What the order's promo code takes off each line of a leg.
-    pub(crate) fn discounts_of(&self, leg: u16) -> &[i64] {
+    pub fn discounts_of(&self, leg: u16) -> &[i64] {
         let lines = self
             .discount
             .as_ref()

@@ -345,7 +345,7 @@ impl OrderRecord {
     }
 
     /// The next moment at which the passing of time changes the state.
-    pub(crate) fn deadline(&self) -> Option<Timestamp> {
+    pub fn deadline(&self) -> Option<Timestamp> {
         match self.state.status {
             OrderStatus::Open => Some(self.expires_at),
             OrderStatus::Lapsed => Some(self.expires_at.plus_minutes(LATE_MINUTES)),
@@ -359,7 +359,7 @@ impl OrderRecord {
     }
 
     /// When a worker should continue the order.
-    pub(crate) fn next_due(&self, now: Timestamp) -> Option<Timestamp> {
+    pub fn next_due(&self, now: Timestamp) -> Option<Timestamp> {
         let steps = self.state.instructions();
         let is_refund = |step: &Instruction| matches!(step, Instruction::ReadRefund(_));
         let pause = if !self.news.is_empty() {

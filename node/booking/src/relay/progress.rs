@@ -178,3 +178,38 @@ pub enum AttemptResult {
     #[wire(since = V3)]
     Parked = 2,
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ID: SubscriptionId = SubscriptionId {
+        home: crate::ids::VenueNo(3),
+        seq: 0x2b,
+    };
+
+    #[test]
+    fn sinks_and_subscriptions_have_one_notation() {
+        for (text, sink) in [
+            ("mail", SinkId::Mail),
+            ("broker:mail", SinkId::Broker("mail".to_owned())),
+            ("sub_3_2b", SinkId::Webhook(ID)),
+        ] {
+            assert_eq!(sink.to_string(), text);
+            assert_eq!(SinkId::parse(text), Some(sink));
+        }
+        let long = format!("broker:{}", "x".repeat(MAX_SINK_NAME + 1));
+        for text in [
+            "",
+            "Mail",
+            "broker:",
+            &long,
+            "sub_3",
+            "sub_3_2B",
+            "sub_03_2b",
+            "sub_+3_2b",
+        ] {
+            assert_eq!(SinkId::parse(text), None, "{text}");
+        }
+    }
+}

@@ -18,7 +18,6 @@ use crate::outcome::{
     TicketStatus, TicketView,
 };
 use crate::query::{Answer, EventKind, EventPosition, EventView, Query};
-use crate::state::decode_row;
 use crate::time::{ServiceDay, Timestamp};
 
 pub(super) fn text() -> impl Strategy<Value = String> {
@@ -542,20 +541,6 @@ fn decode_everything(bytes: &[u8]) {
     let _ = decode_answer(bytes);
     let _ = decode_change_set(bytes);
     let _ = split_replies(Bytes::copy_from_slice(bytes));
-    let _ = decode_row::<crate::state::Record>(&[], bytes);
-    let _ = decode_row::<crate::state::Slot>(&[], bytes);
-    let _ = decode_row::<crate::state::Reserve>(&[], bytes);
-    let _ = decode_row::<crate::state::Counters>(&[], bytes);
-    let _ = decode_row::<crate::state::ScanHistory>(&[], bytes);
-    let _ = decode_row::<crate::state::TicketKeys>(&[], bytes);
-    let _ = decode_row::<crate::ledger::JournalEntry>(&[], bytes);
-    let _ = decode_row::<crate::orders::OrderRecord>(&[], bytes);
-    let _ = decode_row::<crate::state::ContactRow>(&[], bytes);
-    let _ = decode_row::<crate::state::Deliveries>(&[], bytes);
-    let _ = decode_row::<crate::relay::Progress>(&[], bytes);
-    let _ = decode_row::<crate::relay::Subscription>(&[], bytes);
-    let _ = decode_row::<crate::relay::MailTemplate>(&[], bytes);
-    let _ = decode_row::<crate::outbox::OutboxRow>(&[], bytes);
 }
 
 proptest! {

@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use futures::future::BoxFuture;
 use rotunda_booking::command::{Command, Entry, Operation, Rules};
 use rotunda_booking::ids::VenueNo;
-use rotunda_booking::inventory::{Inventory, Limits};
 use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::Outcome;
-use rotunda_booking::queries;
 use rotunda_booking::query::{Answer, Query};
-use rotunda_booking::rows::MapRows;
 use rotunda_booking::time::Timestamp;
+use rotunda_inventory::queries;
+use rotunda_inventory::rows::MapRows;
+use rotunda_inventory::{Inventory, Limits};
 use rotunda_payments::worker::{Cluster, ClusterError};
 
 use crate::museums::{MUSEUMS, founding};

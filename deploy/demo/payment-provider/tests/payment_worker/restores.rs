@@ -3,7 +3,7 @@
 use std::pin::pin;
 
 use rotunda_booking::orders::{OrderId, OrderStatus};
-use rotunda_booking::rows::MapRows;
+use rotunda_inventory::rows::MapRows;
 use rotunda_payments::worker::{Difference, Reads};
 
 use crate::museums::{AZULEJO, DAY, HOUR, MINUTE, PASS, TIDES};

@@ -9,16 +9,16 @@ use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use rotunda_booking::command::{Command, Entry, Operation, Rules};
 use rotunda_booking::ids::{BookingId, VenueNo};
-use rotunda_booking::inventory::{Inventory, Limits};
 use rotunda_booking::outcome::Outcome;
-use rotunda_booking::queries;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::relay::{
     NewSubscription, RelayAnswer, RelayCommand, RelayOutcome, RelayQuery, Sealed, Secrets, SinkId, SinkState,
     Subscription, SubscriptionId, Target,
 };
-use rotunda_booking::rows::MapRows;
 use rotunda_booking::time::Timestamp;
+use rotunda_inventory::queries;
+use rotunda_inventory::rows::MapRows;
+use rotunda_inventory::{Inventory, Limits};
 use rotunda_outbox::{Cluster, Settings, Sink, WebhookSinks};
 use rotunda_protocol::client::ClientError;
 use rotunda_protocol::shard_map::{NodeInfo, ReplicaInfo, ShardInfo, ShardMap, VenueInfo};

@@ -1,0 +1,94 @@
+//! Prices in an exchange, for products with price rules: a ticket whose slot and type stay the same keeps the price at
+//! which it was sold. Otherwise a family that adds a child would lose its early-bird price, and an exchange for the
+//! same places would refund a price that has fallen since. All other tickets cost what availability shows.
+
+use rotunda_booking::money;
+use rotunda_booking::outcome::{Refusal, RefusalCode};
+use rotunda_booking::time::Timestamp;
+
+use super::hold::MAX_LINES;
+use super::rows::{Booking, Line, Lines};
+use crate::catalogue::Catalogue;
+
+/// The lines of a booking whose product has price rules, each with the product's tax rate.
+pub(super) struct KeptPrices(Vec<(Line, u32)>);
+
+impl KeptPrices {
+    pub(crate) fn of(catalogue: &Catalogue, booking: &Booking) -> Self {
+        let definition = &catalogue.definition;
+        let with_rate = |line: &Line| {
+            let product = catalogue.product_of(line.product)?;
+            (!product.pricing.rules.is_empty()).then(|| (*line, product.tax_rate(definition)))
+        };
+        Self(
+            booking
+                .remaining_lines()
+                .filter_map(|(_, line)| with_rate(line))
+                .collect(),
+        )
+    }
+
+    /// The tax rate with which [`KeptPrices::apply`] prices this line, if it has tickets that the booking has already.
+    pub(crate) fn tax_rate(&self, line: &Line) -> Option<u32> {
+        let found = self.0.iter().find(|(old, _)| tickets(old) == tickets(line));
+        found.map(|(_, rate)| *rate)
+    }
+
+    /// Gives the tickets that the booking has already their old prices. A line has one price, so a line with further
+    /// tickets at another price becomes two.
+    pub(crate) fn apply(&self, lines: Lines) -> Result<Lines, Refusal> {
+        if self.0.is_empty() {
+            return Ok(lines);
+        }
+        let mut unused = self.0.clone();
+        let mut priced = Lines::with_capacity(lines.len());
+        for line in lines {
+            let Some(tax_rate) = self.tax_rate(&line) else {
+                priced.push(line);
+                continue;
+            };
+            // Pairs of unit price and quantity.
+            let mut parts: Vec<(i64, u32)> = Vec::new();
+            let mut further = line.quantity;
+            for (old, _) in unused.iter_mut().filter(|(old, _)| tickets(old) == tickets(&line)) {
+                let kept = old.quantity.min(further);
+                old.quantity -= kept;
+                further -= kept;
+                add(&mut parts, old.unit_price, kept);
+            }
+            add(&mut parts, line.unit_price, further);
+            for (unit_price, quantity) in parts {
+                let total = money::line_total(unit_price, quantity).ok_or_else(too_large)?;
+                priced.push(Line {
+                    quantity,
+                    unit_price,
+                    total,
+                    tax: money::contained_tax(total, tax_rate),
+                    ..line
+                });
+            }
+        }
+        if priced.len() > MAX_LINES {
+            return Err(too_large());
+        }
+        Ok(priced)
+    }
+}
+
+/// The slot and type of a line's tickets.
+fn tickets(line: &Line) -> (u16, u16, Timestamp) {
+    (line.product, line.unit, line.start)
+}
+
+fn add(parts: &mut Vec<(i64, u32)>, unit_price: i64, quantity: u32) {
+    match parts.last_mut() {
+        _ if quantity == 0 => {}
+        Some((price, sum)) if *price == unit_price => *sum += quantity,
+        _ => parts.push((unit_price, quantity)),
+    }
+}
+
+fn too_large() -> Refusal {
+    let detail = "the tickets have too many different prices for one booking; book the further ones separately";
+    Refusal::new(RefusalCode::TooLarge, detail)
+}
