@@ -84,12 +84,7 @@ impl CommandKeys {
     }
 
     /// Loads the recent keys of `venue` into memory, and its archived keys into the filter.
-    pub(crate) fn load(
-        &mut self,
-        rows: &(impl ReadRows + ?Sized),
-        venue: VenueNo,
-        counters: &Counters,
-    ) -> Result<(), RowsError> {
+    pub(crate) fn load(&mut self, rows: &dyn ReadRows, venue: VenueNo, counters: &Counters) -> Result<(), RowsError> {
         let mut found = 0;
         let record = |seq| Key::record(RecordId { venue, seq });
         let (first, end) = (record(counters.window_from), record(counters.next_seq));
@@ -140,7 +135,7 @@ impl CommandKeys {
     /// Finds the record of a key that is on disk. `counters` are those of the venue.
     pub(crate) fn find_archived(
         &self,
-        rows: &(impl ReadRows + ?Sized),
+        rows: &dyn ReadRows,
         venue: VenueNo,
         counters: &Counters,
         key: CommandKey,
@@ -161,7 +156,7 @@ impl CommandKeys {
 
 /// Finds the record of a key that is on disk. `counters` must come from the same state as `rows`.
 pub(crate) fn find_on_disk(
-    rows: &(impl ReadRows + ?Sized),
+    rows: &dyn ReadRows,
     venue: VenueNo,
     counters: &Counters,
     key: CommandKey,

@@ -76,7 +76,7 @@ pub struct Violation {
 ///
 /// # Errors
 /// If the store fails.
-pub fn venues(rows: &impl ReadRows) -> Result<Vec<VenueNo>, RowsError> {
+pub fn venues(rows: &dyn ReadRows) -> Result<Vec<VenueNo>, RowsError> {
     venues_in(rows, Table::Venue)
 }
 
@@ -84,7 +84,7 @@ pub fn venues(rows: &impl ReadRows) -> Result<Vec<VenueNo>, RowsError> {
 ///
 /// # Errors
 /// If the store fails.
-pub fn check_reserve(rows: &impl ReadRows) -> Result<Option<Violation>, RowsError> {
+pub fn check_reserve(rows: &dyn ReadRows) -> Result<Option<Violation>, RowsError> {
     match read_row::<Reserve>(rows, ()) {
         Err(RowsError::Damaged { key, detail }) => Ok(Some(Violation {
             invariant: Invariant::Reserve,
@@ -99,7 +99,7 @@ pub fn check_reserve(rows: &impl ReadRows) -> Result<Option<Violation>, RowsErro
 ///
 /// # Errors
 /// If the store fails. A row that does not decode is a violation.
-pub fn check_venue(rows: &impl ReadRows, venue: VenueNo) -> Result<Vec<Violation>, RowsError> {
+pub fn check_venue(rows: &dyn ReadRows, venue: VenueNo) -> Result<Vec<Violation>, RowsError> {
     let mut recount = Recount::default();
     for_each_row::<Slot>(rows, venue, Table::Slot, &mut recount, |recount, key, slot| {
         recount.slot(venue, key, &slot);
@@ -123,7 +123,7 @@ pub fn check_venue(rows: &impl ReadRows, venue: VenueNo) -> Result<Vec<Violation
 
 /// Calls `visit` for the venue's rows of a table.
 fn for_each_row<T: Row>(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     table: Table,
     recount: &mut Recount,

@@ -141,7 +141,7 @@ impl Watcher {
     pub fn poll_cache(
         &mut self,
         inventory: &mut Inventory,
-        rows: &impl ReadRows,
+        rows: &dyn ReadRows,
     ) -> Result<Option<PollResult>, RowsError> {
         // Always advances the cursor: if this returns `None`, the following `poll_rows` covers all changes up to now.
         let changed_ids = inventory.slots_changed_since(self.venue, &mut self.cursor);
@@ -191,7 +191,7 @@ impl Watcher {
     ///
     /// # Errors
     /// If the store fails or a row is damaged. The next poll then reports everything.
-    pub fn poll_rows(&mut self, rows: &impl ReadRows) -> Result<PollResult, RowsError> {
+    pub fn poll_rows(&mut self, rows: &dyn ReadRows) -> Result<PollResult, RowsError> {
         let baseline = self.baseline.take();
         let time = read_clock(rows)?.unwrap_or_default();
         let Some(definition) = rows.get(&Key::catalogue(self.venue))? else {
@@ -218,7 +218,7 @@ impl Watcher {
 
     fn poll_everything(
         &mut self,
-        rows: &impl ReadRows,
+        rows: &dyn ReadRows,
         definition: Bytes,
         next_event: u64,
         time: Timestamp,
@@ -260,7 +260,7 @@ impl Watcher {
     }
 }
 
-fn plans(rows: &impl ReadRows, venue: VenueNo, catalogue: &Catalogue) -> Result<Vec<Option<PlanRow>>, RowsError> {
+fn plans(rows: &dyn ReadRows, venue: VenueNo, catalogue: &Catalogue) -> Result<Vec<Option<PlanRow>>, RowsError> {
     let products = catalogue.product_numbers.iter();
     products
         .map(|product| read_row::<PlanRow>(rows, (venue, *product)))

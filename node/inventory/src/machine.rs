@@ -194,7 +194,7 @@ impl Inventory {
     ///
     /// # Errors
     /// If the store fails or a row is damaged.
-    pub fn load(&mut self, rows: &impl ReadRows) -> Result<(), RowsError> {
+    pub fn load(&mut self, rows: &dyn ReadRows) -> Result<(), RowsError> {
         let changed_slots = std::mem::take(&mut self.changed_slots).forget_all();
         let key_filter = self.key_filter();
         *self = Self::with_key_window(self.limits, self.window);
@@ -232,7 +232,7 @@ impl Inventory {
     ///
     /// # Errors
     /// If the store fails or a row is damaged. The caller must then discard `rows` and this inventory.
-    pub fn apply(&mut self, rows: &mut impl Rows, index: u64, entry: &Entry) -> Result<Vec<Reply>, RowsError> {
+    pub fn apply(&mut self, rows: &mut dyn Rows, index: u64, entry: &Entry) -> Result<Vec<Reply>, RowsError> {
         let mut replies = Vec::with_capacity(entry.commands.len());
         self.run(rows, index, entry, |transaction, command| {
             replies.push(commands::apply(transaction, command)?);
@@ -247,7 +247,7 @@ impl Inventory {
     ///
     /// # Errors
     /// As for [`Inventory::apply`].
-    pub fn apply_as_leader(&mut self, rows: &mut impl Rows, index: u64, entry: &Entry) -> Result<Bytes, RowsError> {
+    pub fn apply_as_leader(&mut self, rows: &mut dyn Rows, index: u64, entry: &Entry) -> Result<Bytes, RowsError> {
         let mut replies = RepliesBuilder::for_commands(entry.commands.len());
         self.run(rows, index, entry, |transaction, command| {
             commands::apply_encoded(transaction, command, &mut replies)
@@ -260,7 +260,7 @@ impl Inventory {
     ///
     /// # Errors
     /// As for [`Inventory::apply`].
-    pub fn apply_as_follower(&mut self, rows: &mut impl Rows, index: u64, entry: &Entry) -> Result<(), RowsError> {
+    pub fn apply_as_follower(&mut self, rows: &mut dyn Rows, index: u64, entry: &Entry) -> Result<(), RowsError> {
         self.run(rows, index, entry, |transaction, command| {
             commands::execute(transaction, command).map(drop)
         })
@@ -268,7 +268,7 @@ impl Inventory {
 
     fn run(
         &mut self,
-        rows: &mut impl Rows,
+        rows: &mut dyn Rows,
         index: u64,
         entry: &Entry,
         mut command: impl FnMut(&mut Transaction<'_>, &Command) -> Result<(), RowsError>,
@@ -328,7 +328,7 @@ impl Inventory {
     #[cfg(test)]
     pub(crate) fn apply_change(
         &mut self,
-        rows: &mut impl Rows,
+        rows: &mut dyn Rows,
         stamp: Timestamp,
         change: impl FnOnce(&mut Transaction<'_>),
     ) {

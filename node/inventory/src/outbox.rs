@@ -141,7 +141,7 @@ pub(crate) fn emit_slot_event(transaction: &mut Transaction<'_>, id: SlotId) {
 /// Calls `each` for every event, beginning with the row whose first event has number `from`, until `each` returns
 /// `Break`. `each` receives the event's number, the pair (number of the row's first event, row), and the event.
 pub(crate) fn for_each_event(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: u64,
     mut each: impl FnMut(u64, (u64, &OutboxRow), Event) -> ControlFlow<()>,

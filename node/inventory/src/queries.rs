@@ -19,7 +19,7 @@ use crate::{
 ///
 /// # Errors
 /// If the store fails or a row is damaged.
-pub fn answer(rows: &impl ReadRows, query: &Query) -> Result<Answer, RowsError> {
+pub fn answer(rows: &dyn ReadRows, query: &Query) -> Result<Answer, RowsError> {
     let answer = match query {
         Query::Venue { venue } => venue_answer(rows, *venue)?,
         Query::Booking { booking } => booking_answer(rows, *booking)?,

@@ -1,5 +1,8 @@
 //! The interface to the store: sorted rows of bytes. RocksDB implements it in production, a map in tests and in the
 //! simulator.
+//!
+//! Functions take the rows as trait objects. A generic function would be compiled in each crate that calls it, and once
+//! for each type of rows.
 
 mod map;
 
@@ -59,7 +62,7 @@ pub trait ReadRows {
 /// # Errors
 /// If the store or `visit` fails.
 pub(crate) fn try_scan(
-    rows: &(impl ReadRows + ?Sized),
+    rows: &dyn ReadRows,
     from: &[u8],
     to: &[u8],
     mut visit: impl FnMut(&[u8], &[u8]) -> Result<ControlFlow<()>, RowsError>,

@@ -97,7 +97,7 @@ pub(crate) fn decode_borrowed_row<'a, T>(
 }
 
 /// Reads, decodes and checks one row.
-pub(crate) fn read_row<T: Row>(rows: &(impl ReadRows + ?Sized), id: T::Id) -> Result<Option<T>, RowsError> {
+pub(crate) fn read_row<T: Row>(rows: &dyn ReadRows, id: T::Id) -> Result<Option<T>, RowsError> {
     let key = T::key(id);
     rows.get(&key)?.map(|bytes| checked_row(&key, &bytes)).transpose()
 }
@@ -122,13 +122,13 @@ pub(crate) fn name_digest(name: &str) -> u64 {
 }
 
 /// Reads the stored log time.
-pub(crate) fn read_clock(rows: &(impl ReadRows + ?Sized)) -> Result<Option<Timestamp>, RowsError> {
+pub(crate) fn read_clock(rows: &dyn ReadRows) -> Result<Option<Timestamp>, RowsError> {
     let key = Key::clock();
     rows.get(&key)?.map(|bytes| decode_row(&key, &bytes)).transpose()
 }
 
 /// Lists the venues in a table that has one row for each venue.
-pub(crate) fn venues_in(rows: &(impl ReadRows + ?Sized), table: Table) -> Result<Vec<VenueNo>, RowsError> {
+pub(crate) fn venues_in(rows: &dyn ReadRows, table: Table) -> Result<Vec<VenueNo>, RowsError> {
     let mut venues = Vec::new();
     rows.scan(&Key::table_start(table), &Key::table_end(table), &mut |key, _| {
         venues.extend(keys::venue_of(key));
@@ -139,7 +139,7 @@ pub(crate) fn venues_in(rows: &(impl ReadRows + ?Sized), table: Table) -> Result
 
 /// Decodes and checks the rows in a range. A range whose end is before its start is empty.
 pub(crate) fn scan_rows<T: Row>(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     from: &[u8],
     to: &[u8],
     mut each: impl FnMut(&[u8], T),

@@ -23,7 +23,7 @@ use crate::slots::Slot;
 use crate::ticket_key::TicketKeys;
 use crate::values::{read_clock, read_row, scan_rows};
 
-pub(crate) fn ticket(rows: &impl ReadRows, id: TicketId) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn ticket(rows: &dyn ReadRows, id: TicketId) -> Result<Option<Answer>, RowsError> {
     let venue = id.venue;
     let record = RecordId { venue, seq: id.seq };
     let Some(Record::Booking(booking)) = read_row::<Record>(rows, record)? else {
@@ -77,7 +77,7 @@ pub(crate) fn ticket(rows: &impl ReadRows, id: TicketId) -> Result<Option<Answer
 
 /// Updates the view of a confirmed booking with the scans of its tickets.
 pub(crate) fn apply_scans(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     catalogue: &Catalogue,
     id: RecordId,
     booking: &Booking,
@@ -141,7 +141,7 @@ pub(crate) fn apply_scans(
 
 /// Builds the signed text for offline gates; see [`rotunda_booking::ticket_key`] for its format.
 pub(crate) fn gate_bundle(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: ServiceDay,
     to: ServiceDay,

@@ -10,7 +10,7 @@ use crate::machine::Counters;
 use crate::rows::{ReadRows, RowsError};
 use crate::values::{damaged, decode_row, read_clock, read_row};
 
-pub(crate) fn lines(rows: &impl ReadRows, venue: VenueNo, after: u64, limit: u32) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn lines(rows: &dyn ReadRows, venue: VenueNo, after: u64, limit: u32) -> Result<Option<Answer>, RowsError> {
     if read_row::<VenueRow>(rows, venue)?.is_none() {
         return Ok(None);
     }

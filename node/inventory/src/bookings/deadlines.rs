@@ -163,7 +163,7 @@ impl Deadlines {
 ///
 /// # Errors
 /// If the store fails or a row is damaged.
-pub fn next_deadline(rows: &impl ReadRows) -> Result<Option<(VenueNo, Timestamp)>, RowsError> {
+pub fn next_deadline(rows: &dyn ReadRows) -> Result<Option<(VenueNo, Timestamp)>, RowsError> {
     let mut next: Option<(VenueNo, Timestamp)> = None;
     for venue in venues_in(rows, Table::Counters)? {
         let counters = read_row::<Counters>(rows, venue)?.unwrap_or_default();

@@ -16,7 +16,7 @@ use crate::machine::Counters;
 use crate::rows::{ReadRows, RowsError};
 use crate::values::read_row;
 
-pub(crate) fn booking_answer(rows: &impl ReadRows, booking: BookingId) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn booking_answer(rows: &dyn ReadRows, booking: BookingId) -> Result<Option<Answer>, RowsError> {
     let id = RecordId {
         venue: booking.venue,
         seq: booking.seq,
@@ -30,11 +30,7 @@ pub(crate) fn booking_answer(rows: &impl ReadRows, booking: BookingId) -> Result
     current_booking(rows, id, &stored)
 }
 
-pub(crate) fn booking_by_reference(
-    rows: &impl ReadRows,
-    venue: VenueNo,
-    seq: u32,
-) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn booking_by_reference(rows: &dyn ReadRows, venue: VenueNo, seq: u32) -> Result<Option<Answer>, RowsError> {
     let next = read_row::<Counters>(rows, venue)?.unwrap_or_default().next_seq;
     for seq in reference::candidates(seq, next) {
         let id = RecordId { venue, seq };
@@ -46,7 +42,7 @@ pub(crate) fn booking_by_reference(
 }
 
 /// The current view of a booking, including its scans.
-fn current_booking(rows: &impl ReadRows, id: RecordId, stored: &Booking) -> Result<Option<Answer>, RowsError> {
+fn current_booking(rows: &dyn ReadRows, id: RecordId, stored: &Booking) -> Result<Option<Answer>, RowsError> {
     let Some(catalogue) = read_catalogue(rows, id.venue)? else {
         return Ok(None);
     };

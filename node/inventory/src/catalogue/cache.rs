@@ -36,11 +36,7 @@ pub(crate) struct Catalogues {
 
 impl Catalogues {
     /// The venue's catalogue, including changes of the current entry.
-    pub(crate) fn get(
-        &mut self,
-        rows: &(impl ReadRows + ?Sized),
-        venue: VenueNo,
-    ) -> Result<Option<Arc<Catalogue>>, RowsError> {
+    pub(crate) fn get(&mut self, rows: &dyn ReadRows, venue: VenueNo) -> Result<Option<Arc<Catalogue>>, RowsError> {
         if let Some(kept) = self.kept.get_mut(&venue) {
             kept.used = self.tick;
             let spare = kept.spare.take();

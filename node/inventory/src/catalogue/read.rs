@@ -13,7 +13,7 @@ use crate::values::{read_row, venues_in};
 ///
 /// # Errors
 /// If the store fails or a row is damaged.
-pub fn venues(rows: &impl ReadRows) -> Result<Vec<(VenueNo, String)>, RowsError> {
+pub fn venues(rows: &dyn ReadRows) -> Result<Vec<(VenueNo, String)>, RowsError> {
     let numbers = venues_in(rows, Table::Venue)?;
     let mut known = Vec::with_capacity(numbers.len());
     for venue in numbers {
@@ -22,7 +22,7 @@ pub fn venues(rows: &impl ReadRows) -> Result<Vec<(VenueNo, String)>, RowsError>
     Ok(known)
 }
 
-pub(crate) fn venue_answer(rows: &impl ReadRows, venue: VenueNo) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn venue_answer(rows: &dyn ReadRows, venue: VenueNo) -> Result<Option<Answer>, RowsError> {
     let Some(catalogue) = read_catalogue(rows, venue)? else {
         return Ok(None);
     };

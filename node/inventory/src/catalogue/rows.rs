@@ -133,7 +133,7 @@ impl Catalogue {
 }
 
 /// Reads a venue's catalogue.
-pub(crate) fn read_catalogue(rows: &(impl ReadRows + ?Sized), venue: VenueNo) -> Result<Option<Catalogue>, RowsError> {
+pub(crate) fn read_catalogue(rows: &dyn ReadRows, venue: VenueNo) -> Result<Option<Catalogue>, RowsError> {
     let Some(row) = read_row::<VenueRow>(rows, venue)? else {
         return Ok(None);
     };

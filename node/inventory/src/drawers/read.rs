@@ -9,7 +9,7 @@ use crate::catalogue::VenueRow;
 use crate::rows::{ReadRows, RowsError};
 use crate::values::read_row;
 
-pub(crate) fn drawer(rows: &impl ReadRows, venue: VenueNo, drawer: &str) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn drawer(rows: &dyn ReadRows, venue: VenueNo, drawer: &str) -> Result<Option<Answer>, RowsError> {
     let Some(row) = read_row::<VenueRow>(rows, venue)? else {
         return Ok(None);
     };

@@ -137,7 +137,7 @@ fn partition_end(venue: VenueNo, level: usize, partition: u32) -> Key {
 
 /// Calls `each` with every row in a range and its keys.
 fn scan_keys(
-    rows: &(impl ReadRows + ?Sized),
+    rows: &dyn ReadRows,
     from: &Key,
     to: &Key,
     mut each: impl FnMut(&[u8], &[u8], Pairs<'_>),
@@ -150,12 +150,7 @@ fn scan_keys(
 
 /// Finds the records of all keys with this hash. Usually there is none or one, and more if hashes collide. `spills` is
 /// the number of spills that have written to `rows`.
-pub(crate) fn find(
-    rows: &(impl ReadRows + ?Sized),
-    venue: VenueNo,
-    spills: u64,
-    hash: u64,
-) -> Result<Vec<u64>, RowsError> {
+pub(crate) fn find(rows: &dyn ReadRows, venue: VenueNo, spills: u64, hash: u64) -> Result<Vec<u64>, RowsError> {
     let mut found = Vec::new();
     for level in 0..BITS.len() {
         let (from, to) = live_range(venue, level, partition(hash, level), spills);
@@ -184,7 +179,7 @@ fn live_range(venue: VenueNo, level: usize, partition: u32, run: u64) -> (Key, K
 
 /// Calls `each` with all archived keys of a venue.
 pub(crate) fn for_each_key(
-    rows: &(impl ReadRows + ?Sized),
+    rows: &dyn ReadRows,
     venue: VenueNo,
     mut each: impl FnMut(ArchivedKey),
 ) -> Result<(), RowsError> {
@@ -198,7 +193,7 @@ pub(crate) fn for_each_key(
 /// Calls `each` with a venue's archived keys in one partition of the first level, on all levels. `spills` is the
 /// venue's number of spills.
 pub(super) fn for_each_key_in_partition(
-    rows: &(impl ReadRows + ?Sized),
+    rows: &dyn ReadRows,
     (venue, spills): (VenueNo, u64),
     number: usize,
     mut each: impl FnMut(ArchivedKey),

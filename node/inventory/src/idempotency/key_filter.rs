@@ -62,7 +62,7 @@ impl KeyFilter {
     }
 
     /// Adds all archived keys of a venue, and returns their number.
-    pub(super) fn load(&self, rows: &(impl ReadRows + ?Sized), venue: VenueNo) -> Result<u64, RowsError> {
+    pub(super) fn load(&self, rows: &dyn ReadRows, venue: VenueNo) -> Result<u64, RowsError> {
         let (mut filter, mut found) = (self.write(), 0);
         let filter = filter.get_or_insert_with(|| BloomFilter::for_keys(0, 0));
         archive::for_each_key(rows, venue, |key| {
@@ -80,7 +80,7 @@ impl KeyFilter {
     /// If the store fails or a row is damaged.
     pub(crate) fn grow(
         &self,
-        rows: &(impl ReadRows + ?Sized),
+        rows: &dyn ReadRows,
         venues: &[(VenueNo, u64)],
         max_bytes: usize,
     ) -> Result<(), RowsError> {

@@ -16,7 +16,7 @@ use crate::values::read_row;
 ///
 /// # Errors
 /// If the store fails or a row is damaged.
-pub fn replayed(rows: &impl ReadRows, command: &CommandIdentity) -> Result<Option<Reply>, RowsError> {
+pub fn replayed(rows: &dyn ReadRows, command: &CommandIdentity) -> Result<Option<Reply>, RowsError> {
     let Some(key) = command.key else { return Ok(None) };
     let Some(counters) = read_row::<Counters>(rows, command.venue)? else {
         return Ok(None);

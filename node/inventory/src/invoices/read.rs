@@ -34,7 +34,7 @@ const MAX_ITEMS: usize = 1_000;
 const CHECKED: u64 = 100;
 
 /// Answers a query; `None` if there is no such venue.
-pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &DocumentQuery) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &DocumentQuery) -> Result<Option<Answer>, RowsError> {
     let Some(names) = read_row::<VenueRow>(rows, venue)? else {
         return Ok(None);
     };
@@ -61,7 +61,7 @@ pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &DocumentQuery
 ///
 /// # Errors
 /// [`RowsError::Damaged`] for a violation.
-pub(crate) fn check_newest(rows: &impl ReadRows, venue: VenueNo) -> Result<(), RowsError> {
+pub(crate) fn check_newest(rows: &dyn ReadRows, venue: VenueNo) -> Result<(), RowsError> {
     let stored = StoredDocuments::of(rows, venue)?;
     let last = stored.counters.last_position();
     let beyond = document_key(venue, last + 1);
@@ -81,7 +81,7 @@ pub(crate) fn check_newest(rows: &impl ReadRows, venue: VenueNo) -> Result<(), R
     Ok(())
 }
 
-fn recipients(rows: &impl ReadRows, first: RecordId) -> Result<DocumentAnswer, RowsError> {
+fn recipients(rows: &dyn ReadRows, first: RecordId) -> Result<DocumentAnswer, RowsError> {
     let (_, end) = Key::of_venue(Table::Recipient, first.venue);
     let (mut recipients, mut next, mut seen) = (Vec::new(), None, 0);
     try_scan(rows, &RecipientRow::key(first), &end, |key, value| {
@@ -102,7 +102,7 @@ fn recipients(rows: &impl ReadRows, first: RecordId) -> Result<DocumentAnswer, R
 }
 
 /// Reads a row that another row refers to.
-fn required<T: Wire>(rows: &impl ReadRows, key: Key, what: &str) -> Result<T, RowsError> {
+fn required<T: Wire>(rows: &dyn ReadRows, key: Key, what: &str) -> Result<T, RowsError> {
     let bytes = rows.get(&key)?;
     decode_row(&key, &bytes.ok_or_else(|| damaged(&key, format!("{what} is missing")))?)
 }
@@ -126,14 +126,14 @@ fn partition_point(
 }
 
 /// The documents of a venue.
-struct StoredDocuments<'a, R> {
-    rows: &'a R,
+struct StoredDocuments<'a> {
+    rows: &'a dyn ReadRows,
     venue: VenueNo,
     counters: DocumentCounters,
 }
 
-impl<'a, R: ReadRows> StoredDocuments<'a, R> {
-    fn of(rows: &'a R, venue: VenueNo) -> Result<Self, RowsError> {
+impl<'a> StoredDocuments<'a> {
+    fn of(rows: &'a dyn ReadRows, venue: VenueNo) -> Result<Self, RowsError> {
         let counters = read_row::<DocumentCounters>(rows, venue)?.unwrap_or_default();
         Ok(Self { rows, venue, counters })
     }

@@ -11,12 +11,7 @@ use crate::machine::Counters;
 use crate::rows::{ReadRows, RowsError};
 use crate::values::{damaged, decode_row, read_clock, read_row};
 
-pub(crate) fn ledger(
-    rows: &impl ReadRows,
-    venue: VenueNo,
-    after: u64,
-    limit: u32,
-) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn ledger(rows: &dyn ReadRows, venue: VenueNo, after: u64, limit: u32) -> Result<Option<Answer>, RowsError> {
     let Some(catalogue) = read_catalogue(rows, venue)? else {
         return Ok(None);
     };
@@ -36,12 +31,12 @@ pub(crate) fn ledger(
     }))
 }
 
-pub(crate) fn last_line(rows: &impl ReadRows, venue: VenueNo) -> Result<u64, RowsError> {
+pub(crate) fn last_line(rows: &dyn ReadRows, venue: VenueNo) -> Result<u64, RowsError> {
     let counters = read_row::<Counters>(rows, venue)?.unwrap_or_default();
     Ok(counters.next_journal - 1)
 }
 
-pub(crate) fn journal(rows: &impl ReadRows, venue: VenueNo, number: u64) -> Result<JournalEntry, RowsError> {
+pub(crate) fn journal(rows: &dyn ReadRows, venue: VenueNo, number: u64) -> Result<JournalEntry, RowsError> {
     let key = Key::ledger(venue, number);
     let bytes = rows
         .get(&key)?
@@ -52,7 +47,7 @@ pub(crate) fn journal(rows: &impl ReadRows, venue: VenueNo, number: u64) -> Resu
 /// Finds the first journal line at or after `from`, by binary search: log time never goes back, so lines are sorted by
 /// it.
 pub(crate) fn first_line_since(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: Timestamp,
     last: u64,

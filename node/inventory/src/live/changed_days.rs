@@ -25,7 +25,7 @@ impl Watcher {
     /// The service days that may have changed since the baseline; `None` if all may have changed.
     pub(super) fn days_changed(
         &self,
-        rows: &impl ReadRows,
+        rows: &dyn ReadRows,
         baseline: &mut Baseline,
     ) -> Result<Option<BTreeSet<ServiceDay>>, RowsError> {
         let mut slots: BTreeSet<SlotId> = BTreeSet::new();
@@ -99,7 +99,7 @@ impl Watcher {
     }
 
     /// The slots of these bookings, including the slots that an exchange has freed.
-    fn slots_sold(&self, rows: &impl ReadRows, bookings: RangeInclusive<u64>) -> Result<BTreeSet<SlotId>, RowsError> {
+    fn slots_sold(&self, rows: &dyn ReadRows, bookings: RangeInclusive<u64>) -> Result<BTreeSet<SlotId>, RowsError> {
         let mut slots = BTreeSet::new();
         let mut add = |record: Record| {
             if let Record::Booking(booking) = record {
@@ -135,7 +135,7 @@ impl Watcher {
     /// again.
     fn add_extents(
         &self,
-        rows: &impl ReadRows,
+        rows: &dyn ReadRows,
         baseline: &mut Baseline,
         slots: BTreeSet<SlotId>,
         changed_days: &mut DayExtents,

@@ -25,7 +25,7 @@ pub(super) struct SlotViews {
 impl SlotViews {
     /// Reads the slots of the wanted days. Returns both the stored slots and their views.
     pub(super) fn read(
-        rows: &impl ReadRows,
+        rows: &dyn ReadRows,
         venue: VenueNo,
         catalogue: &Catalogue,
         wanted: &BTreeSet<ServiceDay>,

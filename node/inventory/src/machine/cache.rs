@@ -91,7 +91,7 @@ impl<V: Row> Cache<V> {
     }
 
     /// The entry of a row, which is read from the store if it is not cached.
-    fn load(&mut self, rows: &(impl ReadRows + ?Sized), id: V::Id) -> Result<&mut CacheEntry<V>, RowsError> {
+    fn load(&mut self, rows: &dyn ReadRows, id: V::Id) -> Result<&mut CacheEntry<V>, RowsError> {
         let position = match self.find(id) {
             Some(position) => position,
             None => {
@@ -164,12 +164,12 @@ impl<V: Row> Cache<V> {
     }
 
     /// The current state of a row, written or not.
-    pub(crate) fn get(&mut self, rows: &(impl ReadRows + ?Sized), id: V::Id) -> Result<Option<&V>, RowsError> {
+    pub(crate) fn get(&mut self, rows: &dyn ReadRows, id: V::Id) -> Result<Option<&V>, RowsError> {
         Ok(self.load(rows, id)?.value.as_ref())
     }
 
     /// The row for modification; marks it as changed.
-    pub(crate) fn get_mut(&mut self, rows: &(impl ReadRows + ?Sized), id: V::Id) -> Result<&mut Option<V>, RowsError> {
+    pub(crate) fn get_mut(&mut self, rows: &dyn ReadRows, id: V::Id) -> Result<&mut Option<V>, RowsError> {
         let newly = !std::mem::replace(&mut self.load(rows, id)?.dirty, true);
         if newly {
             self.dirty.push(self.last as u32);

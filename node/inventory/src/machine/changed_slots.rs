@@ -78,18 +78,18 @@ impl Inventory {
 }
 
 /// Reads the newest state: from the caches if possible, otherwise from the stored rows.
-pub(crate) struct NewestState<'a, R> {
+pub(crate) struct NewestState<'a> {
     pub(crate) inventory: &'a mut Inventory,
-    pub(crate) rows: &'a R,
+    pub(crate) rows: &'a dyn ReadRows,
 }
 
-impl<R: ReadRows> NewestState<'_, R> {
+impl NewestState<'_> {
     pub(crate) fn slot(&mut self, id: SlotId) -> Result<Option<Slot>, RowsError> {
         Ok(self.inventory.slots.get(self.rows, id)?.copied())
     }
 }
 
-impl<R: ReadRows> PoolRows for NewestState<'_, R> {
+impl PoolRows for NewestState<'_> {
     fn building(&mut self, id: BuildingHourId) -> Result<BuildingHour, RowsError> {
         Ok(self.inventory.building.get(self.rows, id)?.copied().unwrap_or_default())
     }

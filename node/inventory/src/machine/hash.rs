@@ -27,7 +27,7 @@ impl StateHash {
     }
 
     /// Reads the stored hash.
-    pub(crate) fn read(rows: &(impl ReadRows + ?Sized)) -> Result<Self, RowsError> {
+    pub(crate) fn read(rows: &dyn ReadRows) -> Result<Self, RowsError> {
         let key = Key::hash();
         let Some(bytes) = rows.get(&key)? else {
             return Ok(Self::default());
@@ -61,7 +61,7 @@ impl RowsHash {
 ///
 /// # Errors
 /// If the store fails.
-pub fn recompute_state_hash(rows: &impl ReadRows) -> Result<[u8; 16], RowsError> {
+pub fn recompute_state_hash(rows: &dyn ReadRows) -> Result<[u8; 16], RowsError> {
     let mut hash = RowsHash::default();
     rows.scan(&Key::table_start(Table::Clock), &[u8::MAX], &mut |key, value| {
         hash.add(key, value);

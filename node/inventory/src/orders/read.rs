@@ -17,14 +17,14 @@ use crate::machine::Counters;
 use crate::rows::{ReadRows, RowsError};
 use crate::values::{decode_row, read_clock, read_row, venues_in};
 
-pub(crate) fn order(rows: &impl ReadRows, order: OrderId) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn order(rows: &dyn ReadRows, order: OrderId) -> Result<Option<Answer>, RowsError> {
     match find(rows, order)? {
         Some((id, record)) => view(rows, id, &record),
         None => Ok(None),
     }
 }
 
-pub(crate) fn order_by_number(rows: &impl ReadRows, venue: VenueNo, seq: u64) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn order_by_number(rows: &dyn ReadRows, venue: VenueNo, seq: u64) -> Result<Option<Answer>, RowsError> {
     let id = RecordId { venue, seq };
     match read_row::<OrderRecord>(rows, id)? {
         Some(record) => view(rows, id, &record),
@@ -32,7 +32,7 @@ pub(crate) fn order_by_number(rows: &impl ReadRows, venue: VenueNo, seq: u64) ->
     }
 }
 
-fn view(rows: &impl ReadRows, id: RecordId, record: &OrderRecord) -> Result<Option<Answer>, RowsError> {
+fn view(rows: &dyn ReadRows, id: RecordId, record: &OrderRecord) -> Result<Option<Answer>, RowsError> {
     let (Some(venue), Some(Record::Booking(booking))) =
         (read_row::<VenueRow>(rows, id.venue)?, read_row::<Record>(rows, id)?)
     else {
@@ -43,7 +43,7 @@ fn view(rows: &impl ReadRows, id: RecordId, record: &OrderRecord) -> Result<Opti
     Ok(Some(Answer::Order(Box::new(view))))
 }
 
-pub(crate) fn contact(rows: &impl ReadRows, order: OrderId) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn contact(rows: &dyn ReadRows, order: OrderId) -> Result<Option<Answer>, RowsError> {
     let Some((id, _)) = find(rows, order)? else {
         return Ok(None);
     };
@@ -51,7 +51,7 @@ pub(crate) fn contact(rows: &impl ReadRows, order: OrderId) -> Result<Option<Ans
     Ok(Some(Answer::Contact(contact.map(|row| row.0))))
 }
 
-pub(crate) fn contacts(rows: &impl ReadRows, venue: VenueNo, after: u64) -> Result<Answer, RowsError> {
+pub(crate) fn contacts(rows: &dyn ReadRows, venue: VenueNo, after: u64) -> Result<Answer, RowsError> {
     let seq = after.saturating_add(1);
     let (_, end) = Key::of_venue(Table::Contact, venue);
     let mut found = Vec::new();
@@ -66,7 +66,7 @@ pub(crate) fn contacts(rows: &impl ReadRows, venue: VenueNo, after: u64) -> Resu
     found.into_iter().collect::<Result<_, _>>().map(Answer::Contacts)
 }
 
-pub(crate) fn contacts_by_reference(rows: &impl ReadRows, venue: VenueNo, seq: u32) -> Result<Answer, RowsError> {
+pub(crate) fn contacts_by_reference(rows: &dyn ReadRows, venue: VenueNo, seq: u32) -> Result<Answer, RowsError> {
     let next = read_row::<Counters>(rows, venue)?.unwrap_or_default().next_seq;
     let mut found = Vec::new();
     for seq in reference::candidates(seq, next) {
@@ -83,7 +83,7 @@ pub(crate) fn contacts_by_reference(rows: &impl ReadRows, venue: VenueNo, seq: u
 }
 
 /// A wrong secret counts as an unknown order.
-fn find(rows: &impl ReadRows, order: OrderId) -> Result<Option<(RecordId, OrderRecord)>, RowsError> {
+fn find(rows: &dyn ReadRows, order: OrderId) -> Result<Option<(RecordId, OrderRecord)>, RowsError> {
     let id = RecordId {
         venue: order.venue,
         seq: order.seq,
@@ -96,7 +96,7 @@ fn find(rows: &impl ReadRows, order: OrderId) -> Result<Option<(RecordId, OrderR
 
 /// The tasks that are due at `until`. Due times are in log time. After a jump of a node's clock, log time can be hours
 /// ahead of the clock of the router that sends the query, so the later of both counts.
-pub(crate) fn tasks(rows: &impl ReadRows, until: Timestamp, limit: u32) -> Result<Answer, RowsError> {
+pub(crate) fn tasks(rows: &dyn ReadRows, until: Timestamp, limit: u32) -> Result<Answer, RowsError> {
     let until = until.max(read_clock(rows)?.unwrap_or_default());
     let limit = limit.min(MAX_TASKS) as usize;
     let mut tasks = Vec::new();

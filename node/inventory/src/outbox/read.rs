@@ -21,7 +21,7 @@ const MAX_EXAMINED: u64 = 65_536;
 /// Returns at most `limit` events after a position. An invalid position counts as the next valid one. Leaves out the
 /// kinds that the first release cannot decode.
 pub(crate) fn events(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     after: EventPosition,
     limit: u32,
@@ -40,7 +40,7 @@ pub(crate) fn events(
 
 /// Like [`events`], for events of the given kinds, or of all kinds if `kinds` is empty.
 pub(crate) fn feed(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     after: EventPosition,
     kinds: &[EventKind],
@@ -50,7 +50,7 @@ pub(crate) fn feed(
 }
 
 fn read(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     after: EventPosition,
     kinds: &[EventKind],

@@ -16,7 +16,7 @@ use crate::outbox::{self, for_each_event};
 use crate::rows::{ReadRows, RowsError};
 use crate::values::{Row, read_clock, read_row, scan_rows, venues_in};
 
-pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &RelayQuery) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &RelayQuery) -> Result<Option<Answer>, RowsError> {
     let time = || read_clock(rows).map(Option::unwrap_or_default);
     let answer = match query {
         RelayQuery::Backlogs => Some(RelayAnswer::Backlogs {
@@ -49,7 +49,7 @@ pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &RelayQuery) -
 }
 
 /// Three scans for the whole shard, and one seek for each sink that is behind.
-fn backlogs(rows: &impl ReadRows) -> Result<Vec<Backlog>, RowsError> {
+fn backlogs(rows: &dyn ReadRows) -> Result<Vec<Backlog>, RowsError> {
     let mut sinks = whole_table::<Progress>(rows, Table::Progress)?.into_iter().peekable();
     let mut subscriptions = whole_table::<Subscription>(rows, Table::Subscription)?
         .into_iter()
@@ -79,7 +79,7 @@ fn backlogs(rows: &impl ReadRows) -> Result<Vec<Backlog>, RowsError> {
     Ok(backlogs)
 }
 
-fn next_visits(rows: &impl ReadRows) -> Result<Vec<(VenueNo, Timestamp)>, RowsError> {
+fn next_visits(rows: &dyn ReadRows) -> Result<Vec<(VenueNo, Timestamp)>, RowsError> {
     let mut visits = Vec::new();
     for venue in venues_in(rows, Table::Venue)? {
         let (from, to) = Key::of_venue(Table::Visit, venue);
@@ -91,7 +91,7 @@ fn next_visits(rows: &impl ReadRows) -> Result<Vec<(VenueNo, Timestamp)>, RowsEr
     Ok(visits)
 }
 
-fn sink_state(rows: &impl ReadRows, venue: VenueNo, sink: &SinkId) -> Result<Option<SinkState>, RowsError> {
+fn sink_state(rows: &dyn ReadRows, venue: VenueNo, sink: &SinkId) -> Result<Option<SinkState>, RowsError> {
     let id = NamedId::of_sink(venue, sink);
     let Deliveries { undelivered, attempts } = read_row(rows, id)?.unwrap_or_default();
     Ok(read_row::<Progress>(rows, id)?.map(|progress| SinkState {
@@ -102,7 +102,7 @@ fn sink_state(rows: &impl ReadRows, venue: VenueNo, sink: &SinkId) -> Result<Opt
 }
 
 /// A binary search: log time never goes back, so the rows of the outbox are sorted by it.
-fn position_at(rows: &impl ReadRows, venue: VenueNo, since: Timestamp) -> Result<EventPosition, RowsError> {
+fn position_at(rows: &dyn ReadRows, venue: VenueNo, since: Timestamp) -> Result<EventPosition, RowsError> {
     let mut found = read_row::<Counters>(rows, venue)?.unwrap_or_default().next_event;
     // Rows that begin before `low` are too old. No row begins in `high..found`.
     let (mut low, mut high) = (1, found);
@@ -119,7 +119,7 @@ fn position_at(rows: &impl ReadRows, venue: VenueNo, since: Timestamp) -> Result
 
 /// Number and time of the first event after a position.
 fn next_event_after(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     after: EventPosition,
 ) -> Result<Option<(u64, Timestamp)>, RowsError> {
@@ -135,7 +135,7 @@ fn next_event_after(
 }
 
 /// The rows of all venues, in order of venue.
-fn whole_table<T: Row>(rows: &impl ReadRows, table: Table) -> Result<Vec<(VenueNo, T)>, RowsError> {
+fn whole_table<T: Row>(rows: &dyn ReadRows, table: Table) -> Result<Vec<(VenueNo, T)>, RowsError> {
     let mut found = Vec::new();
     scan_rows::<T>(rows, &Key::table_start(table), &Key::table_end(table), |key, row| {
         found.extend(keys::venue_of(key).map(|venue| (venue, row)));

@@ -26,7 +26,7 @@ fn limit_days(from: ServiceDay, to: ServiceDay) -> (ServiceDay, ServiceDay) {
 }
 
 pub(crate) fn footfall(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: ServiceDay,
     to: ServiceDay,
@@ -56,7 +56,7 @@ pub(crate) fn footfall(
 }
 
 fn for_each_footfall(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: ServiceDay,
     to: ServiceDay,
@@ -73,7 +73,7 @@ fn for_each_footfall(
 
 /// The UTC offset of the first slot of each day.
 fn offsets(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     catalogue: &Catalogue,
     from: ServiceDay,
@@ -88,7 +88,7 @@ fn offsets(
 }
 
 fn for_each_slot(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     catalogue: &Catalogue,
     from: ServiceDay,
@@ -104,7 +104,7 @@ fn for_each_slot(
 }
 
 pub(crate) fn no_shows(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: ServiceDay,
     to: ServiceDay,
@@ -139,7 +139,7 @@ pub(crate) fn no_shows(
 }
 
 pub(crate) fn sales(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: Timestamp,
     to: Timestamp,
@@ -191,7 +191,7 @@ fn empty_sales_row(row: &VenueRow, product: u16, unit: u16, channel: Channel) ->
 }
 
 pub(crate) fn payments(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     midnights: &[Timestamp],
 ) -> Result<Option<Answer>, RowsError> {

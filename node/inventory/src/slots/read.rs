@@ -15,7 +15,7 @@ use crate::rows::{ReadRows, RowsError};
 use crate::values::{read_clock, scan_rows};
 
 pub(crate) fn availability(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     product: Option<&str>,
     from: ServiceDay,
@@ -52,7 +52,7 @@ pub(crate) fn availability(
 /// # Errors
 /// If the store fails or a row is damaged.
 pub fn last_days_on_sale(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     at_least: &[ServiceDay],
 ) -> Result<Vec<ServiceDay>, RowsError> {
@@ -74,7 +74,7 @@ pub fn last_days_on_sale(
 /// The slots of a product on these service days. In UTC, slots of a service day may begin as early as the day before
 /// that date, and as late as two days after it.
 pub(crate) fn slots_of(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     catalogue: &Catalogue,
     position: usize,
@@ -120,7 +120,7 @@ pub(crate) struct LoadedHours {
 impl LoadedHours {
     /// Reads the hours that these slots occupy.
     pub(crate) fn around<'a>(
-        rows: &impl ReadRows,
+        rows: &dyn ReadRows,
         venue: VenueNo,
         slots: impl Iterator<Item = &'a (SlotId, Slot)>,
     ) -> Result<Self, RowsError> {

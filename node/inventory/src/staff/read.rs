@@ -28,7 +28,7 @@ const MAX_EXAMINED: u64 = if cfg!(test) { 8 } else { 65_536 };
 /// Maximum number of records that [`newest_first`] reads with one scan.
 const RECORDS_PER_SCAN: u64 = if cfg!(test) { 3 } else { 512 };
 
-pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &StaffQuery) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &StaffQuery) -> Result<Option<Answer>, RowsError> {
     let Some(catalogue) = read_catalogue(rows, venue)? else {
         return Ok(None);
     };
@@ -58,15 +58,15 @@ pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &StaffQuery) -
 }
 
 /// The venue that is queried.
-struct Venue<'a, R> {
-    rows: &'a R,
+struct Venue<'a> {
+    rows: &'a dyn ReadRows,
     number: VenueNo,
     catalogue: &'a Catalogue,
     /// Log time of the state.
     time: Timestamp,
 }
 
-impl<R> Venue<'_, R> {
+impl Venue<'_> {
     const fn record(&self, seq: u64) -> RecordId {
         RecordId {
             venue: self.number,
@@ -75,12 +75,7 @@ impl<R> Venue<'_, R> {
     }
 }
 
-fn slots(
-    venue: &Venue<'_, impl ReadRows>,
-    from: ServiceDay,
-    to: ServiceDay,
-    only_booked: bool,
-) -> Result<StaffAnswer, RowsError> {
+fn slots(venue: &Venue<'_>, from: ServiceDay, to: ServiceDay, only_booked: bool) -> Result<StaffAnswer, RowsError> {
     let Venue { rows, catalogue, .. } = *venue;
     // One day more than can be booked, for callers who begin with yesterday.
     let to = to.min(ServiceDay(from.0.saturating_add(MAX_AVAILABILITY_DAYS)));
@@ -142,7 +137,7 @@ fn of_former_product(product: &str, start: Timestamp, slot: &Slot) -> SlotView {
     }
 }
 
-fn drawers(venue: &Venue<'_, impl ReadRows>) -> Result<StaffAnswer, RowsError> {
+fn drawers(venue: &Venue<'_>) -> Result<StaffAnswer, RowsError> {
     let (from, to) = Key::of_venue(Table::Drawer, venue.number);
     let mut drawers = Vec::new();
     scan_rows::<Drawer>(venue.rows, &from, &to, |_, drawer| drawers.push(drawer))?;
@@ -156,7 +151,7 @@ fn drawers(venue: &Venue<'_, impl ReadRows>) -> Result<StaffAnswer, RowsError> {
 /// Calls `visit` for the bookings with these sequence numbers, newest first, until it breaks or about
 /// [`MAX_EXAMINED`] records were read. Returns the end of the range that is left, unless that is empty.
 fn newest_first(
-    venue: &Venue<'_, impl ReadRows>,
+    venue: &Venue<'_>,
     seqs: Range<u64>,
     mut visit: impl FnMut(u64, Booking) -> Result<ControlFlow<()>, RowsError>,
 ) -> Result<Option<u64>, RowsError> {
@@ -186,7 +181,7 @@ fn newest_first(
 }
 
 /// The records with these sequence numbers; `None` if there are more than [`RECORDS_PER_SCAN`].
-fn few_records(venue: &Venue<'_, impl ReadRows>, seqs: Range<u64>) -> Result<Option<Vec<(u64, Record)>>, RowsError> {
+fn few_records(venue: &Venue<'_>, seqs: Range<u64>) -> Result<Option<Vec<(u64, Record)>>, RowsError> {
     let key = |seq| Key::record(venue.record(seq));
     let (mut records, mut has_more) = (Vec::new(), false);
     try_scan(venue.rows, &key(seqs.start), &key(seqs.end), |key, value| {

@@ -9,7 +9,7 @@ use crate::catalogue::VenueRow;
 use crate::rows::{ReadRows, RowsError};
 use crate::values::read_row;
 
-pub(crate) fn ticket_keys(rows: &impl ReadRows, venue: VenueNo) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn ticket_keys(rows: &dyn ReadRows, venue: VenueNo) -> Result<Option<Answer>, RowsError> {
     if read_row::<VenueRow>(rows, venue)?.is_none() {
         return Ok(None);
     }

@@ -13,7 +13,7 @@ use crate::relay::NamedId;
 use crate::rows::{ReadRows, RowsError, try_scan};
 use crate::values::{checked_row, read_row};
 
-pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &VoucherQuery) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &VoucherQuery) -> Result<Option<Answer>, RowsError> {
     let card = |seq| read_row::<GiftCard>(rows, RecordId { venue, seq });
     let answer = match query {
         VoucherQuery::GiftCard(secret) => {
@@ -47,7 +47,7 @@ pub(crate) fn answer(rows: &impl ReadRows, venue: VenueNo, query: &VoucherQuery)
 }
 
 /// Refused debits count towards the limit too, so the work is bounded.
-fn debits(rows: &impl ReadRows, code: GiftCardCode) -> Result<Vec<DebitLine>, RowsError> {
+fn debits(rows: &dyn ReadRows, code: GiftCardCode) -> Result<Vec<DebitLine>, RowsError> {
     let from = Key::debit(code.venue, code.secret, 0);
     let to = Key::debit(code.venue, code.secret.saturating_add(1), 0);
     let mut debits = Vec::new();
@@ -63,7 +63,7 @@ fn debits(rows: &impl ReadRows, code: GiftCardCode) -> Result<Vec<DebitLine>, Ro
     Ok(debits)
 }
 
-fn promo_codes(rows: &impl ReadRows, venue: VenueNo, from: u64, limit: u32) -> Result<VoucherAnswer, RowsError> {
+fn promo_codes(rows: &dyn ReadRows, venue: VenueNo, from: u64, limit: u32) -> Result<VoucherAnswer, RowsError> {
     let (_, to) = Key::of_venue(Table::PromoCode, venue);
     let (mut codes, mut next) = (Vec::new(), None);
     try_scan(

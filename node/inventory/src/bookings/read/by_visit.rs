@@ -33,7 +33,7 @@ const MAX_EXAMINED: u32 = 65_536;
 const SLACK_DAYS: i64 = 3;
 
 pub(crate) fn bookings(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     visits: &Visits,
     after: u64,
@@ -120,7 +120,7 @@ pub(crate) const fn earliest_hold(visit: Timestamp) -> Timestamp {
 }
 
 /// Whether the catalogue no longer has some future slot that has sales.
-fn any_dropped(rows: &impl ReadRows, venue: VenueNo, catalogue: &Catalogue, now: Timestamp) -> Result<bool, RowsError> {
+fn any_dropped(rows: &dyn ReadRows, venue: VenueNo, catalogue: &Catalogue, now: Timestamp) -> Result<bool, RowsError> {
     let (from, to) = Key::of_venue(Table::Slot, venue);
     let mut any = false;
     scan_rows::<Slot>(rows, &from, &to, |key, slot| {
@@ -136,7 +136,7 @@ fn any_dropped(rows: &impl ReadRows, venue: VenueNo, catalogue: &Catalogue, now:
 /// Finds the first booking made at or after `earliest`, by binary search: log time never goes back, so bookings are
 /// sorted by it.
 pub(crate) fn first_held_since(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     earliest: Timestamp,
     end: u64,
@@ -154,7 +154,7 @@ pub(crate) fn first_held_since(
 
 /// The first booking in `from..to`, and when it was made. Records of stored replies, which have no time, are skipped.
 fn next_booking(
-    rows: &impl ReadRows,
+    rows: &dyn ReadRows,
     venue: VenueNo,
     from: u64,
     to: u64,

@@ -11,7 +11,7 @@ use crate::rows::{ReadRows, RowsError};
 use crate::values::read_row;
 
 /// A wrong secret counts as an unknown booking.
-pub(crate) fn booking_revision(rows: &impl ReadRows, booking: BookingId) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn booking_revision(rows: &dyn ReadRows, booking: BookingId) -> Result<Option<Answer>, RowsError> {
     let BookingId { venue, seq, secret } = booking;
     let id = RecordId { venue, seq };
     let (Some(Record::Booking(stored)), Some(names)) =

@@ -17,7 +17,7 @@ use crate::ticket_key::TicketKeys;
 use crate::values::read_row;
 
 /// A wrong secret counts as an unknown booking.
-pub(crate) fn signed_booking(rows: &impl ReadRows, booking: BookingId) -> Result<Option<Answer>, RowsError> {
+pub(crate) fn signed_booking(rows: &dyn ReadRows, booking: BookingId) -> Result<Option<Answer>, RowsError> {
     let BookingId { venue, seq, secret } = booking;
     let id = RecordId { venue, seq };
     let stored = match read_row::<Record>(rows, id)? {

@@ -16,12 +16,12 @@ use crate::admission::{ScanHistory, TicketNo};
 use crate::bookings::{Booking, Line, slot_of};
 use crate::keys::{self, Key};
 use crate::machine::Counters;
-use crate::rows::{ReadRows, RowsError};
+use crate::rows::RowsError;
 use crate::slots::{Slot, SlotId};
 use crate::values::{read_row, scan_rows};
 
 pub(super) fn booked(
-    venue: &Venue<'_, impl ReadRows>,
+    venue: &Venue<'_>,
     slots: &[(String, Vec<Timestamp>)],
     only_units: bool,
     resume: Option<BookedPosition>,
@@ -78,10 +78,7 @@ pub(super) fn booked(
 }
 
 /// The rows of those slots that exist.
-fn read_slots(
-    venue: &Venue<'_, impl ReadRows>,
-    slots: &[(String, Vec<Timestamp>)],
-) -> Result<BTreeMap<SlotId, Slot>, RowsError> {
+fn read_slots(venue: &Venue<'_>, slots: &[(String, Vec<Timestamp>)]) -> Result<BTreeMap<SlotId, Slot>, RowsError> {
     let mut found = BTreeMap::new();
     for (name, starts) in slots {
         let mut names = (0..=u16::MAX).zip(&venue.catalogue.row.names);
@@ -102,7 +99,7 @@ fn read_slots(
 
 /// Whether a gate has admitted a visitor of the selected lines. The venue's cancellation skips such a booking.
 fn was_admitted(
-    venue: &Venue<'_, impl ReadRows>,
+    venue: &Venue<'_>,
     seq: u64,
     booking: &Booking,
     selected: impl Fn(&Line) -> bool,
@@ -124,7 +121,7 @@ fn was_admitted(
 }
 
 fn add_buyer(
-    venue: &Venue<'_, impl ReadRows>,
+    venue: &Venue<'_>,
     booked: &mut Booked,
     booking: &Booking,
     lines: &[(ServiceDay, &Line)],

@@ -16,12 +16,12 @@ use crate::bookings::{Booking, Record, earliest_hold, first_held_since, matches_
 use crate::ledger::{first_line_since, journal, last_line};
 use crate::machine::Counters;
 use crate::orders::ContactRow;
-use crate::rows::{ReadRows, RowsError};
+use crate::rows::RowsError;
 use crate::slots::Slot;
 use crate::values::read_row;
 
 pub(super) fn search(
-    venue: &Venue<'_, impl ReadRows>,
+    venue: &Venue<'_>,
     filter: &BookingFilter,
     before: Option<u64>,
     limit: u32,
@@ -65,7 +65,7 @@ pub(super) fn search(
     Ok(StaffAnswer::Bookings { bookings, next })
 }
 
-pub(super) fn by_numbers(venue: &Venue<'_, impl ReadRows>, seqs: &[u64]) -> Result<StaffAnswer, RowsError> {
+pub(super) fn by_numbers(venue: &Venue<'_>, seqs: &[u64]) -> Result<StaffAnswer, RowsError> {
     let mut bookings = Vec::new();
     for seq in seqs.iter().take(MAX_BOOKINGS as usize) {
         if let Some(Record::Booking(booking)) = read_row(venue.rows, venue.record(*seq))? {
@@ -76,12 +76,7 @@ pub(super) fn by_numbers(venue: &Venue<'_, impl ReadRows>, seqs: &[u64]) -> Resu
 }
 
 /// Checks the conditions that the range of sequence numbers does not cover, as far as they need no contact.
-fn matches(
-    venue: &Venue<'_, impl ReadRows>,
-    filter: &BookingFilter,
-    seq: u64,
-    booking: &Booking,
-) -> Result<bool, RowsError> {
+fn matches(venue: &Venue<'_>, filter: &BookingFilter, seq: u64, booking: &Booking) -> Result<bool, RowsError> {
     let has_fragment = |fragment: &String| {
         let whole = reference::fragment(&Reference::new(&venue.catalogue.row.slug, seq));
         whole.is_some_and(|whole| whole.contains(fragment))
@@ -110,7 +105,7 @@ fn matches(
     Ok(false)
 }
 
-fn found(venue: &Venue<'_, impl ReadRows>, seq: u64, booking: &Booking) -> Result<FoundBooking, RowsError> {
+fn found(venue: &Venue<'_>, seq: u64, booking: &Booking) -> Result<FoundBooking, RowsError> {
     let id = venue.record(seq);
     let mut view = views::booking(&venue.catalogue.row, id, booking);
     admission::apply_scans(venue.rows, venue.catalogue, id, booking, &mut view)?;
@@ -135,7 +130,7 @@ fn found(venue: &Venue<'_, impl ReadRows>, seq: u64, booking: &Booking) -> Resul
 }
 
 /// A booking does not record a payment by card, but the journal line of its sale does.
-fn paid_by_journal(venue: &Venue<'_, impl ReadRows>, seq: u64, sold_at: Timestamp) -> Result<PaidBy, RowsError> {
+fn paid_by_journal(venue: &Venue<'_>, seq: u64, sold_at: Timestamp) -> Result<PaidBy, RowsError> {
     let last = last_line(venue.rows, venue.number)?;
     for number in first_line_since(venue.rows, venue.number, sold_at, last)?..=last {
         let entry = journal(venue.rows, venue.number, number)?;

@@ -12,14 +12,10 @@ use super::{MAX_EXAMINED, Venue};
 use crate::catalogue::VenueRow;
 use crate::keys::Key;
 use crate::ledger::{JournalEntry, first_line_since, last_line};
-use crate::rows::{ReadRows, RowsError, try_scan};
+use crate::rows::{RowsError, try_scan};
 use crate::values::decode_row;
 
-pub(super) fn takings(
-    venue: &Venue<'_, impl ReadRows>,
-    bounds: &[Timestamp],
-    after: u64,
-) -> Result<StaffAnswer, RowsError> {
+pub(super) fn takings(venue: &Venue<'_>, bounds: &[Timestamp], after: u64) -> Result<StaffAnswer, RowsError> {
     let ends = bounds.get(1..bounds.len().min(MAX_PERIODS + 1)).unwrap_or_default();
     let mut periods = vec![Takings::default(); ends.len()];
     let last = last_line(venue.rows, venue.number)?;
