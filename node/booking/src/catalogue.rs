@@ -233,6 +233,7 @@ pub struct ProductDefinition {
 impl ProductDefinition {
     /// The tax included in the product's prices, in basis points.
     #[must_use]
+    #[inline]
     pub fn tax_rate(&self, venue: &VenueDefinition) -> u32 {
         self.pricing.tax_basis_points.unwrap_or(venue.tax_basis_points)
     }

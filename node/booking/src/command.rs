@@ -413,6 +413,7 @@ impl Operation {
 
     /// Whether applying the operation reads only single rows that are cached. All other operations may read ranges of
     /// rows, or rows that have no cache. These come from the store, so all earlier changes must be written to it first.
+    #[inline]
     pub const fn reads_only_cached_rows(&self) -> bool {
         matches!(
             self,

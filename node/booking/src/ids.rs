@@ -122,6 +122,7 @@ impl BookingId {
     /// Venue, sequence number (six bytes) and secret, big-endian, so the ids of a venue sort in log order. Bits 48 and
     /// up of `seq` are dropped.
     #[must_use]
+    #[inline]
     pub fn to_bytes(self) -> [u8; Self::BYTES] {
         let mut bytes = [0; Self::BYTES];
         bytes[..4].copy_from_slice(&self.venue.0.to_be_bytes());
@@ -152,6 +153,7 @@ impl TicketId {
 
     /// Venue, sequence number (six bytes), number and secret, big-endian. Bits 48 and up of `seq` are dropped.
     #[must_use]
+    #[inline]
     pub fn to_bytes(self) -> [u8; Self::BYTES] {
         let mut bytes = [0; Self::BYTES];
         bytes[..4].copy_from_slice(&self.venue.0.to_be_bytes());
@@ -174,6 +176,7 @@ impl TicketId {
 }
 
 /// The number in up to eight big-endian bytes.
+#[inline]
 pub fn big_endian(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte))
 }

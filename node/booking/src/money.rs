@@ -7,6 +7,7 @@
 /// Tax contained in `total`, where `total` includes it: `total x bp / (10000 + bp)`, rounded half away from zero.
 /// `basis_points` of 600 are 6 %.
 #[must_use]
+#[inline]
 pub fn contained_tax(total: i64, basis_points: u32) -> i64 {
     // Fast path: 64-bit division is one instruction, while 128-bit division calls a function with ten times as many.
     if let (Ok(total), Some(denominator)) = (i32::try_from(total), 10_000u32.checked_add(basis_points))
@@ -25,6 +26,7 @@ pub fn contained_tax(total: i64, basis_points: u32) -> i64 {
 
 /// `price x quantity`, or `None` on overflow.
 #[must_use]
+#[inline]
 pub fn line_total(price: i64, quantity: u32) -> Option<i64> {
     price.checked_mul(i64::from(quantity))
 }

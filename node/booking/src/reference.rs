@@ -144,6 +144,7 @@ pub struct Reference {
 
 impl Deref for Reference {
     type Target = str;
+    #[inline]
     fn deref(&self) -> &str {
         // The bytes are ASCII, so the conversion never fails.
         std::str::from_utf8(&self.bytes[..self.length]).unwrap_or_default()

@@ -53,6 +53,7 @@ pub enum TimeError {
 impl Timestamp {
     /// `minutes` later, saturating at the last representable instant.
     #[must_use]
+    #[inline]
     pub const fn plus_minutes(self, minutes: i64) -> Self {
         Self(self.0.saturating_add(minutes.saturating_mul(MINUTE)))
     }
@@ -319,6 +320,7 @@ impl ServiceDay {
 
     /// `days` later (earlier if negative), saturating at the first or last representable day.
     #[must_use]
+    #[inline]
     pub const fn plus_days(self, days: i32) -> Self {
         Self(self.0.saturating_add(days))
     }
