@@ -11,6 +11,7 @@ use rotunda_booking::reference::Reference;
 use crate::bookings::RecordId;
 use crate::keys::Key;
 use crate::machine::Transaction;
+use crate::orders::about_order;
 use crate::relay::about_relay;
 use crate::rows::RowsError;
 use crate::vouchers::about_voucher;
@@ -129,21 +130,7 @@ fn about(slug: &str, command: &Command, outcome: &Outcome) -> String {
         Operation::Cancel { booking: id, lines, .. } if lines.is_empty() => booking(id),
         Operation::Cancel { booking: id, lines, .. } => format!("{} lines {lines:?}", booking(id)),
         Operation::Expire { .. } | Operation::Probe(_) => String::new(),
-        Operation::Order(command) => match (&**command, outcome) {
-            (_, Outcome::Order(view)) => view.reference.clone(),
-            (_, Outcome::Booking(view)) => view.reference.clone(),
-            (OrderCommand::Leg { booking: id, .. } | OrderCommand::SellOnAccount { booking: id, .. }, _) => booking(id),
-            (OrderCommand::Report { order, .. } | OrderCommand::SetContact { order, .. }, _) => {
-                reference(slug, order.seq)
-            }
-            (
-                OrderCommand::Wake { order, .. }
-                | OrderCommand::SettleRefund { order, .. }
-                | OrderCommand::EraseContact { order },
-                _,
-            ) => reference(slug, *order),
-            _ => String::new(),
-        },
+        Operation::Order(order) => about_order(slug, order, outcome),
         Operation::Voucher(voucher) => about_voucher(voucher, outcome),
         Operation::Relay(relay) => about_relay(command.venue, relay, outcome),
         Operation::Admit(admit) | Operation::LetIn(admit) | Operation::Waive { admit, .. } => ticket(&admit.ticket),
