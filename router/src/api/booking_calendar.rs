@@ -11,11 +11,11 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::Timestamp;
 use rotunda_languages::Language;
 use rotunda_languages::calendar::{Calendar, MEDIA_TYPE, Visit};
+use rotunda_protocol::version::RELAYS;
 
 use super::call::{Call, PathParams, no_store, query_response};
 use super::error::{Code, Problem, ProblemBody};
 use super::language::Localizer;
-use super::relay::must_be_upgraded;
 
 /// Get a booking as a calendar file.
 ///
@@ -36,7 +36,7 @@ use super::relay::must_be_upgraded;
 )]
 pub(crate) async fn get(call: Call, PathParams(booking): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;
-    must_be_upgraded(&call)?;
+    call.needs(RELAYS)?;
     let (id, venue) = call.booking(&booking)?;
     let answered = call.query(&Query::BookingRevision { booking: id }, venue.shard).await?;
     let (Answer::BookingRevision { booking, revision }, Some(catalogue)) =

@@ -165,6 +165,29 @@ impl Call {
         Ok(map)
     }
 
+    /// Refuses the request unless the cluster has at least this version: some node may not know its commands and
+    /// queries.
+    pub(crate) fn needs(&self, version: u32) -> Result<(), Problem> {
+        self.check_version(version, "This", "needs")
+    }
+
+    /// Like [`Call::needs`], and the refusal names the feature, in the plural: `Orders`.
+    pub(crate) fn needs_for(&self, feature: &str, version: u32) -> Result<(), Problem> {
+        self.check_version(version, feature, "need")
+    }
+
+    fn check_version(&self, needed: u32, subject: &str, verb: &str) -> Result<(), Problem> {
+        let version = self.shard_map()?.cluster_version();
+        if version >= needed {
+            return Ok(());
+        }
+        let detail = format!(
+            "{subject} {verb} cluster version {needed}, and this cluster has version {version}. Upgrade every node, \
+             then run `rotunda cluster version finalize`."
+        );
+        Err(Problem::new(Code::NodesBehind, detail))
+    }
+
     /// The venue with this id. `pointer` says where the request names it.
     pub(crate) fn venue(&self, slug: &str, pointer: &str) -> Result<VenueInfo, Problem> {
         self.shard_map()?

@@ -15,13 +15,13 @@ use rotunda_booking::ids::VenueNo;
 use rotunda_booking::query::{Answer, EventKind, EventPosition, MAX_EVENTS, Query};
 use rotunda_booking::relay::{self, Feed, RelayAnswer, RelayQuery};
 use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::RELAYS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::call::{Call, from_hex, hex, invalid_parameter, json, no_store};
 use super::error::{Problem, ProblemBody};
 use super::paging;
-use super::relay::must_be_upgraded;
 use super::views::Money;
 
 /// Default number of events on a page.
@@ -204,7 +204,7 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     let [after, limit, venue, types] = call.parameters(["after", "limit", "venue", "types"])?;
     let kinds = types.as_deref().map(parse_types).transpose()?;
     if kinds.is_some() {
-        must_be_upgraded(&call)?;
+        call.needs(RELAYS)?;
     }
     let limit = paging::limit_up_to(limit.as_deref(), DEFAULT_LIMIT, MAX_EVENTS)?;
     let mut cursor = match after {

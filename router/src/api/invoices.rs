@@ -36,18 +36,6 @@ const MAX_LIST_DAYS: i32 = 100 * 366;
 /// A booking by its venue and sequence number, once the caller is known to have the right to it.
 type BookingNo = (VenueNo, u64);
 
-fn must_be_upgraded(call: &Call) -> Result<(), Problem> {
-    let version = call.shard_map()?.cluster_version();
-    if version >= ORDERS {
-        return Ok(());
-    }
-    let detail = format!(
-        "Invoices need cluster version {ORDERS}, and this cluster has version {version}. Upgrade every node, then run \
-         `rotunda cluster version finalize`."
-    );
-    Err(Problem::new(Code::NodesBehind, detail))
-}
-
 /// Sends a query without checking the token's venues: a caller who may see an order may see what all its museums have
 /// of it.
 async fn query_authorized(call: &Call, query: &Query) -> Result<Answer, Problem> {
@@ -65,7 +53,7 @@ async fn ask(call: &Call, venue: VenueNo, query: DocumentQuery) -> Result<Docume
 
 /// Sends a query about the venue in the path, if the caller's token is valid for it.
 async fn ask_venue(call: &Call, slug: &str, query: DocumentQuery) -> Result<DocumentAnswer, Problem> {
-    must_be_upgraded(call)?;
+    call.needs_for("Invoices", ORDERS)?;
     let info = call.venue(slug, "{venue}")?;
     let venue = info.number;
     match call.query(&Query::Documents { venue, query }, info.shard).await?.answer {
@@ -88,7 +76,7 @@ fn wrong_answer() -> Problem {
 
 /// Finds a booking by its id or, for staff, by its reference.
 async fn find_booking(call: &Call, text: &str, venue: Option<&str>) -> Result<BookingNo, Problem> {
-    must_be_upgraded(call)?;
+    call.needs_for("Invoices", ORDERS)?;
     let by_reference = match call.caller.role().is_staff() {
         true => booking_reference::find(call, text, venue).await?,
         false => None,

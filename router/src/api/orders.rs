@@ -147,7 +147,7 @@ async fn apply(call: &Call, command: &Command, instance: &'static str) -> Result
 
 /// Finds an order by its id or, for staff, by its reference. `venue` tells equal references of several venues apart.
 pub(super) async fn find(call: &Call, text: &str, venue: Option<&str>) -> Result<OrderView, Problem> {
-    must_be_upgraded(call)?;
+    call.needs_for("Orders", ORDERS)?;
     if call.caller.role().is_staff()
         && let Some(found) = find_reference(call, text, venue).await?
     {
@@ -168,7 +168,7 @@ pub(super) async fn find(call: &Call, text: &str, venue: Option<&str>) -> Result
 async fn find_id(call: &Call, text: &str) -> Result<OrderId, Problem> {
     match text.parse() {
         Ok(id) if !call.caller.role().is_staff() => {
-            must_be_upgraded(call)?;
+            call.needs_for("Orders", ORDERS)?;
             home_of(call, id).map(|_| id)
         }
         _ => Ok(find(call, text, None).await?.id),
@@ -212,18 +212,6 @@ fn home_of(call: &Call, id: OrderId) -> Result<VenueInfo, Problem> {
 
 fn unknown_order(detail: &'static str) -> Problem {
     Problem::new(Code::UnknownOrder, detail).issue("{order}", "no such order")
-}
-
-pub(super) fn must_be_upgraded(call: &Call) -> Result<(), Problem> {
-    let version = call.shard_map()?.cluster_version();
-    if version >= ORDERS {
-        return Ok(());
-    }
-    let detail = format!(
-        "Orders need cluster version {ORDERS}, and this cluster has version {version}. Upgrade every node, then run \
-         `rotunda cluster version finalize`."
-    );
-    Err(Problem::new(Code::NodesBehind, detail))
 }
 
 /// The error if the cluster did not answer a step of the order. The order's task is recorded, so a worker repeats the

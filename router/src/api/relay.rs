@@ -24,7 +24,6 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::relay::{Backlog, RelayAnswer, RelayCommand, RelayOutcome, RelayQuery, Subscription};
 use rotunda_contacts::ContactKeys;
 use rotunda_protocol::shard_map::VenueInfo;
-use rotunda_protocol::version::RELAYS;
 
 use super::call::{Applied, Call};
 use super::error::{Code, Problem};
@@ -32,19 +31,6 @@ use crate::idempotency::{Fingerprint, Key};
 
 /// Maximum number of concurrent calls to the cluster for one request.
 const CONCURRENT_CALLS: usize = 32;
-
-/// Refuses the request if some node may not know the commands and queries of relays.
-pub(super) fn must_be_upgraded(call: &Call) -> Result<(), Problem> {
-    let version = call.shard_map()?.cluster_version();
-    if version >= RELAYS {
-        return Ok(());
-    }
-    let detail = format!(
-        "This needs cluster version {RELAYS}, and this cluster has version {version}. Upgrade every node, then run \
-         `rotunda cluster version finalize`."
-    );
-    Err(Problem::new(Code::NodesBehind, detail))
-}
 
 /// The keys that encrypt the secrets of subscriptions.
 fn contact_keys(call: &Call) -> Result<Arc<ContactKeys>, Problem> {

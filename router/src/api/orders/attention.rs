@@ -11,10 +11,11 @@ use rotunda_booking::ids::VenueNo;
 use rotunda_booking::orders::{Attention, OrderCommand, OrderId, OrderView, TaskId};
 use rotunda_booking::query::{Answer, MAX_TASKS, Query};
 use rotunda_booking::time::Timestamp;
+use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{apply, find, must_be_upgraded, respond};
+use super::{apply, find, respond};
 use crate::api::call::{Call, PathParams, json, no_store};
 use crate::api::error::{Code, Problem, ProblemBody};
 use crate::api::views::Money;
@@ -76,7 +77,7 @@ pub(crate) enum AttentionReason {
     ),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let [] = call.parameters([])?;
     let map = call.shard_map()?;
     let until = Timestamp(call.state.backend.now().0.saturating_add(AHEAD));

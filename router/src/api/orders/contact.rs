@@ -8,12 +8,13 @@ use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::CommandKey;
 use rotunda_booking::orders::{OrderCommand, OrderId};
 use rotunda_booking::query::{Answer, MAX_CONTACTS, Query};
+use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::request::ContactRequest;
 use super::view::Order;
-use super::{apply, find, find_id, must_be_upgraded, respond};
+use super::{apply, find, find_id, respond};
 use crate::api::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
 use crate::api::error::{Code, Problem, ProblemBody};
 use crate::api::relay::rekey::RekeyedSubscriptions;
@@ -117,7 +118,7 @@ pub(crate) struct RekeyedContacts {
     ),
 )]
 pub(crate) async fn rekey(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let [cursor] = call.parameters(["cursor"])?;
     // The recipients of invoices follow the contacts, and their cursors begin with a letter.
     let start = paging::start_after(cursor.as_deref())?.unwrap_or_else(|| "0".to_owned());

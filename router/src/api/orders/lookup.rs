@@ -16,11 +16,11 @@ use rotunda_booking::orders::OrderId;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::reference::ParsedReference;
 use rotunda_payments::return_code::ReturnCode;
+use rotunda_protocol::version::ORDERS;
 use serde::{Deserialize, Serialize};
 use subtle::ConstantTimeEq;
 use utoipa::ToSchema;
 
-use super::must_be_upgraded;
 use crate::access::RouteClass;
 use crate::api::body;
 use crate::api::call::{Call, json, no_store};
@@ -69,7 +69,7 @@ pub(crate) struct FoundOrder {
     ),
 )]
 pub(crate) async fn lookup(call: Call, bytes: Bytes) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let request: OrderLookup = body::read(&call.headers, &bytes)?;
     let found = match (request.reference, request.email, request.return_code) {
         (Some(reference), Some(email), None) => by_reference(&call, &reference, &email)

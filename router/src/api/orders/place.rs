@@ -12,12 +12,13 @@ use rotunda_booking::orders::{
 };
 use rotunda_booking::outcome::Outcome;
 use rotunda_payments::worker::Reads;
+use rotunda_protocol::version::ORDERS;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::request::{self, NewOrderRequest, WantedLeg};
 use super::view::Order;
-use super::{cluster_problem, count_hold, must_be_upgraded};
+use super::{cluster_problem, count_hold};
 use crate::api::body;
 use crate::api::bookings::{explain_reused_key, too_many_held_places};
 use crate::api::call::{Call, json, no_store};
@@ -42,7 +43,7 @@ use crate::idempotency::Key;
     ),
 )]
 pub(crate) async fn place(call: Call, bytes: Bytes) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let key = Key::required(&call.headers, &call.caller)?;
     let request: NewOrderRequest = body::read(&call.headers, &bytes)?;
     let wanted = request::read(&call, request).await?;

@@ -10,10 +10,11 @@ use rotunda_payments::ProviderError;
 use rotunda_payments::statement::{Movement, StatementQuery};
 use rotunda_payments::worker::{Difference, ReconcileError, ReconciledLine};
 use rotunda_protocol::shard_map::ShardMap;
+use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{must_be_upgraded, payments};
+use super::payments;
 use crate::api::call::{Call, invalid_parameter, json, no_store, unavailable};
 use crate::api::error::{Code, Problem, ProblemBody};
 use crate::api::views::Money;
@@ -73,7 +74,7 @@ pub(crate) struct StatementLine {
     ),
 )]
 pub(crate) async fn reconcile(call: Call) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let [from, to, provider, cursor] = call.parameters(["from", "to", "provider", "cursor"])?;
     let (from, to) = service_days::read(from, to, MAX_REPORT_DAYS)?;
     let provider = payments::provider(&call, provider, |detail| invalid_parameter("provider", detail))?;

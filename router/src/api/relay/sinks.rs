@@ -10,10 +10,11 @@ use http::StatusCode;
 use rotunda_booking::relay::{Backlog, RelayCommand, SinkBacklog, SinkId, Subscription};
 use rotunda_booking::time::Timestamp;
 use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::RELAYS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{Writer, backlogs, join_bounded, must_be_upgraded, subscriptions, venues_where};
+use super::{Writer, backlogs, join_bounded, subscriptions, venues_where};
 use crate::api::call::{Call, PathParams, invalid_parameter, json, no_store};
 use crate::api::error::{Code, Problem, ProblemBody};
 
@@ -166,7 +167,7 @@ fn stored_in<'a>(backlog: &'a Backlog, sink: &SinkId) -> Option<&'a SinkBacklog>
     ),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs(RELAYS)?;
     let [venue] = call.parameters(["venue"])?;
     let venues = chosen_venues(&call, venue.as_deref(), "?venue")?;
     let (subscriptions, backlogs) = futures::try_join!(subscriptions::visible(&call), backlogs(&call, venues))?;
@@ -262,7 +263,7 @@ pub(super) struct FoundSink {
 impl FoundSink {
     /// The sink of the parameter `{sink}`.
     pub(super) async fn named(call: &Call, text: &str) -> Result<Self, Problem> {
-        must_be_upgraded(call)?;
+        call.needs(RELAYS)?;
         match SinkId::parse(text).ok_or_else(unknown_sink)? {
             SinkId::Webhook(_) => Self::of_subscription(call, text).await,
             id => Ok(Self { id, subscription: None }),

@@ -15,12 +15,13 @@ use rotunda_booking::relay::{
     NewSubscription, RelayCommand, Sealed, Secrets, Subscription, SubscriptionChange, SubscriptionId, Target,
 };
 use rotunda_protocol::shard_map::{ShardMap, VenueInfo};
+use rotunda_protocol::version::RELAYS;
 use rotunda_webhooks::Secret;
 use serde_json::json;
 
 use self::request::{EditSubscription, RotateSecret, Subscribe};
 use self::view::{SubscriptionJson, SubscriptionList, SubscriptionStatus, SubscriptionWithSecret};
-use super::{Writer, backlogs, contact_keys, must_be_upgraded, stored_subscriptions, subscription_of, venues_where};
+use super::{Writer, backlogs, contact_keys, stored_subscriptions, subscription_of, venues_where};
 use crate::api::body;
 use crate::api::call::{Applied, Call, PathParams, json, no_store};
 use crate::api::error::{Code, Problem, ProblemBody};
@@ -39,7 +40,7 @@ use crate::api::error::{Code, Problem, ProblemBody};
     ),
 )]
 pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs(RELAYS)?;
     let request: Subscribe = body::read(&call.headers, &bytes)?;
     let (network, venues) = request::coverage(&call, request.network, &request.venues.unwrap_or_default())?;
     let target = Target {
@@ -110,7 +111,7 @@ pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem
     ),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs(RELAYS)?;
     call.parameters([])?;
     let venues = venues_where(&call, |venue| call.is_allowed_at(venue))?;
     let (subscriptions, backlogs) = futures::try_join!(visible(&call), backlogs(&call, venues))?;
@@ -232,7 +233,7 @@ pub(crate) async fn rotate(call: Call, PathParams(id): PathParams<String>, bytes
 
 /// The subscription with the id in a path, if the caller's token reaches it.
 pub(super) async fn find(call: &Call, id: &str) -> Result<Subscription, Problem> {
-    must_be_upgraded(call)?;
+    call.needs(RELAYS)?;
     let unknown = || {
         Problem::new(
             Code::UnknownSubscription,

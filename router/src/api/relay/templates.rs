@@ -13,11 +13,12 @@ use rotunda_booking::catalogue::language;
 use rotunda_booking::relay::{MAX_TEMPLATE, MailTemplate, RelayAnswer, RelayCommand, RelayQuery};
 use rotunda_mail::{Kind, TemplateError};
 use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::RELAYS;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::{Writer, must_be_upgraded, query};
+use super::{Writer, query};
 use crate::api::body::{self, invalid_field};
 use crate::api::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
 use crate::api::error::{Code, Issue, Problem, ProblemBody};
@@ -339,7 +340,7 @@ fn overlay(templates: &mut Vec<MailTemplate>, mut draft: MailTemplate) -> Vec<&'
 fn find_venue(call: &Call, slug: &str) -> Result<VenueInfo, Problem> {
     let venue = call.venue(slug, "{venue}")?;
     call.authorize_at(venue.number)?;
-    must_be_upgraded(call)?;
+    call.needs(RELAYS)?;
     Ok(venue)
 }
 

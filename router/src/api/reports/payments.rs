@@ -5,13 +5,13 @@
 use axum::response::Response;
 use rotunda_booking::query::{Answer, DayOfPayments, Query};
 use rotunda_booking::time::Timestamp;
+use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::super::call::{Call, unknown_venue};
 use super::super::error::Problem;
 use super::super::gates::unknown_zone;
-use super::super::orders::must_be_upgraded;
 use super::super::venues::venue_catalogue;
 use super::super::views::{AsOf, Money};
 use super::ReportRequest;
@@ -92,7 +92,7 @@ const DECIMAL_COLUMNS: [&str; 6] = [
 ];
 
 pub(super) async fn payments_report(call: &Call, request: &ReportRequest) -> Result<Response, Problem> {
-    must_be_upgraded(call)?;
+    call.needs_for("Orders", ORDERS)?;
     let slug = &request.slug;
     let venue = call.venue(slug, "{venue}")?;
     let catalogue = venue_catalogue(call, slug).await?;

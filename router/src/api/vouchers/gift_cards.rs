@@ -12,6 +12,7 @@ use rotunda_booking::vouchers::{
     VoucherQuery,
 };
 use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::ORDERS;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -20,7 +21,6 @@ use super::{TypedCode, apply, changed_instant, find_gift_card, instant, present,
 use crate::api::call::{Applied, Call, PathParams, invalid_parameter, json, no_store};
 use crate::api::error::{Code, Problem, ProblemBody};
 use crate::api::goods::NamedAmount;
-use crate::api::orders::must_be_upgraded;
 use crate::api::venues::venue_catalogue;
 use crate::api::views::Money;
 use crate::api::{body, paging};
@@ -193,7 +193,7 @@ impl<'a> GiftCard<'a> {
     ),
 )]
 pub(crate) async fn lookup(call: Call, bytes: Bytes) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let TypedCode { code } = body::read(&call.headers, &bytes)?;
     let (card, _) = find_gift_card(&call, &code, "/code", |venue| call.is_allowed_at(venue)).await?;
     let balance = GiftCardBalance::new(&card, call.state.backend.now());
@@ -357,7 +357,7 @@ pub(crate) async fn change(
 fn issuer(call: &Call, slug: &str) -> Result<VenueInfo, Problem> {
     let venue = call.venue(slug, "{venue}")?;
     call.authorize_at(venue.number)?;
-    must_be_upgraded(call).map(|()| venue)
+    call.needs_for("Orders", ORDERS).map(|()| venue)
 }
 
 fn number(text: &str) -> Result<u64, Problem> {

@@ -12,6 +12,7 @@ use rotunda_booking::vouchers::{
     normalise_promo_code,
 };
 use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
@@ -20,7 +21,6 @@ use self::request::{ChangePromoCode, NewPromoCode};
 use super::{apply, changed_instant, home_of, query};
 use crate::api::call::{Applied, Call, PathParams, invalid_parameter, json, no_store};
 use crate::api::error::{Code, Problem, ProblemBody};
-use crate::api::orders::must_be_upgraded;
 use crate::api::views::Money;
 use crate::api::{body, paging};
 use crate::idempotency::Key;
@@ -121,7 +121,7 @@ impl<'a> PromoCode<'a> {
     ),
 )]
 pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let key = Key::of(&call.headers, &call.caller)?;
     let request: NewPromoCode = body::read(&call.headers, &bytes)?;
     let (home, code) = request.validate(&call).await?;
@@ -144,7 +144,7 @@ pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem
     ),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
-    must_be_upgraded(&call)?;
+    call.needs_for("Orders", ORDERS)?;
     let [network, cursor] = call.parameters(["network", "cursor"])?;
     let home = home(&call, network.as_deref(), |detail| invalid_parameter("network", detail))?;
     let from = paging::start_after(cursor.as_deref())?.map_or(Ok(0), |digest| digest.parse());
@@ -247,7 +247,7 @@ fn is_visible(call: &Call, code: &vouchers::PromoCode) -> bool {
 }
 
 async fn find(call: &Call, typed: &str) -> Result<(VenueInfo, vouchers::PromoCode), Problem> {
-    must_be_upgraded(call)?;
+    call.needs_for("Orders", ORDERS)?;
     let [network] = call.parameters(["network"])?;
     let home = home(call, network.as_deref(), |detail| invalid_parameter("network", detail))?;
     if let Some(code) = normalise_promo_code(typed)
