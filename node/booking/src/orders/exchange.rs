@@ -5,7 +5,7 @@
 //! much they cost more. The buyer then pays the difference, and the leg is instructed again. If it refuses now, because
 //! the places are gone, the money goes back. The visitors keep their old places until the exchange is done.
 
-use super::order::{Order, OrderStatus, Payment, PaymentState, RefundPurpose};
+use super::order::{CancellationState, Order, OrderStatus, Payment, PaymentState, RefundPurpose};
 use crate::codec::wire::Wire;
 
 /// An exchange of the places of one leg.
@@ -64,6 +64,14 @@ impl Order {
         let index = self.open_exchange()?;
         let exchange = &self.exchanges[usize::from(index)];
         (exchange.state == ExchangeState::Unpaid && exchange.paid_by.is_none()).then_some(index)
+    }
+
+    /// Number of exchanges and cancellations that were carried out: the `SEQUENCE` of the order's calendar entries.
+    #[must_use]
+    pub fn changes(&self) -> usize {
+        let exchanges = (self.exchanges.iter()).filter(|known| known.state == ExchangeState::Done);
+        let cancellations = (self.cancellations.iter()).filter(|known| known.state == CancellationState::Done);
+        exchanges.count() + cancellations.count()
     }
 
     /// Number of exchanges that a leg has gone through. Each one numbers the leg's lines anew, from 0.

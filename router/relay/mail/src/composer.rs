@@ -10,7 +10,7 @@ use crate::news::{News, Occasion};
 use crate::templates::Renderer;
 use crate::variables::{Variables, Writer};
 use crate::visits::{Visit, instant, local_start};
-use crate::{Input, Kind, TemplateError, changes, notice, qr};
+use crate::{Input, Kind, TemplateError, notice, qr};
 
 /// A mail that is ready to be sent.
 pub struct Mail {
@@ -205,7 +205,7 @@ fn calendar_file<'a>(input: &Input<'a>, news: &News<'a>, writer: &Writer<'_>) ->
     let calendar = Calendar {
         reference: &input.order.reference,
         legs: input.legs.len(),
-        sequence: changes(&input.order.order.state),
+        sequence: input.order.order.state.changes(),
         stamp: instant(input.event.view.at),
         visits: &visits,
     };

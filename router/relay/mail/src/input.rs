@@ -1,7 +1,7 @@
 //! What a caller reads from the cluster for one mail.
 
 use rotunda_booking::catalogue::VenueDefinition;
-use rotunda_booking::orders::{CancellationState, ExchangeState, Order, OrderView};
+use rotunda_booking::orders::OrderView;
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::relay::{FeedEvent, MailTemplate};
 use rotunda_booking::time::Timestamp;
@@ -37,18 +37,4 @@ pub struct Input<'a> {
     pub templates: &'a [MailTemplate],
     /// The wall clock. Log time would not do, because it stands still in an idle shard.
     pub now: Timestamp,
-}
-
-/// Number of an order's exchanges and cancellations that were carried out: the `SEQUENCE` of its calendar entries.
-#[must_use]
-pub fn changes(order: &Order) -> usize {
-    let exchanges = order
-        .exchanges
-        .iter()
-        .filter(|known| known.state == ExchangeState::Done);
-    let cancellations = order
-        .cancellations
-        .iter()
-        .filter(|known| known.state == CancellationState::Done);
-    exchanges.count() + cancellations.count()
 }

@@ -21,7 +21,7 @@ mod variables;
 mod visits;
 
 pub use self::composer::{ComposeError, Composer, Mail, SettingError};
-pub use self::input::{Input, Leg, changes};
+pub use self::input::{Input, Leg};
 pub use self::kind::{EVENT_KINDS, Kind};
 pub use self::preview::{Preview, preview, validate};
 pub use self::templates::{TemplateError, built_in, template_name};

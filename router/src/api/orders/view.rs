@@ -350,7 +350,7 @@ impl<'a> Order<'a> {
             hold_seconds: u64::from(order.checkout_minutes) * 60,
             extensions_left: is_open.then(|| order.extensions_left()),
             has_contact: order.has_contact,
-            changes: Some(rotunda_mail::changes(state)).filter(|count| *count > 0),
+            changes: Some(state.changes()).filter(|count| *count > 0),
             legs,
             goods: GoodLine::all(goods, are_goods_cancelled, currency),
             debits: Debits::new(view),
