@@ -1,30 +1,19 @@
 //! The admin port: health checks, metrics, the quotas in force, the log filter, data for `rotunda debug bundle`, and
-//! the overview page ([`crate::overview`]). The health checks are also on the public port, for load balancers that
-//! cannot reach the admin port.
-//!
-//! `/livez` succeeds whenever the process can answer at all. It does not depend on the cluster, because otherwise one
-//! lost quorum would restart every router. `/readyz` succeeds if the router has a shard map, which says where each
-//! venue is stored, and is not draining.
+//! the overview page ([`overview`]).
 
-use std::fmt::Write as _;
 use std::sync::Arc;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Extension, Json, Router};
+use http::StatusCode;
 use http::header::CONTENT_TYPE;
-use http::{StatusCode, Uri};
-
-use crate::limits::rate_limit::in_force::QuotasInForce;
-use crate::metrics::MetricsPage;
-use crate::overview;
-use crate::server::RouterState;
-
-/// `/livez` and `/readyz`.
-pub fn health() -> Router<Arc<RouterState>> {
-    Router::new().route("/livez", get(livez)).route("/readyz", get(readyz))
-}
+use rotunda_front::health;
+use rotunda_front::limits::rate_limit::in_force::QuotasInForce;
+use rotunda_front::metrics::MetricsPage;
+use rotunda_front::state::RouterState;
+use rotunda_office::cluster::overview;
 
 /// All routes of the admin port.
 pub fn admin(state: Arc<RouterState>, page: Option<MetricsPage>) -> Router {
@@ -37,7 +26,7 @@ pub fn admin(state: Arc<RouterState>, page: Option<MetricsPage>) -> Router {
         .merge(rotunda_telemetry::support::routes())
         .with_state(state.clone())
         .merge(rotunda_overview::routes(overview));
-    health()
+    health::routes()
         .route("/metrics", get(metrics))
         .layer(Extension(page))
         .with_state(state.clone())
@@ -47,49 +36,6 @@ pub fn admin(state: Arc<RouterState>, page: Option<MetricsPage>) -> Router {
 /// The quotas in force, as JSON.
 async fn limits(State(state): State<Arc<RouterState>>) -> Json<QuotasInForce> {
     Json(state.limits.load().in_force().shown())
-}
-
-async fn livez() -> &'static str {
-    "ok\n"
-}
-
-async fn readyz(State(state): State<Arc<RouterState>>, uri: Uri) -> Response {
-    let checks = [
-        (
-            !state.is_draining(),
-            "serving",
-            "accepting requests",
-            "draining, this router is about to stop",
-        ),
-        (
-            state.backend.map().version() > 0,
-            "shard_map",
-            "received",
-            "none received yet; check that a node is reachable",
-        ),
-    ];
-    let ready = checks.iter().all(|check| check.0);
-    let status = if ready {
-        StatusCode::OK
-    } else {
-        StatusCode::SERVICE_UNAVAILABLE
-    };
-    let mut text = String::new();
-    let verbose = uri
-        .query()
-        .is_some_and(|query| query.split('&').any(|part| part.split('=').next() == Some("verbose")));
-    for (ok, name, good, bad) in checks {
-        if verbose || !ok {
-            let _ = writeln!(
-                text,
-                "[{}] {name}: {}",
-                if ok { '+' } else { '-' },
-                if ok { good } else { bad }
-            );
-        }
-    }
-    text.push_str(if ready { "ok\n" } else { "not ready\n" });
-    (status, text).into_response()
 }
 
 async fn metrics(Extension(page): Extension<Option<MetricsPage>>) -> Response {

@@ -8,8 +8,8 @@
 mod byte_size;
 mod certificates;
 mod check;
-mod duration;
 mod flags;
+mod parts;
 
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -19,6 +19,12 @@ use std::time::Duration;
 use clap::Parser as _;
 use figment::Figment;
 use figment::providers::{Env, Format, Serialized, Toml};
+use rotunda_front::auth::{Cidr, TokenSetting};
+use rotunda_front::claim_keys::ClaimKeySetting;
+use rotunda_front::cors::SiteOrigin;
+use rotunda_front::duration::DurationSetting;
+use rotunda_front::limits::MAX_COUNT;
+use rotunda_front::limits::rate_limit::{LimitSetting, Quota, VenueLimitSetting};
 use rotunda_overview::AllowedHosts;
 use rotunda_payments::settings::ProviderSetting;
 use rotunda_service::settings_file::{self, Mistake, comma_separated};
@@ -27,20 +33,11 @@ use rotunda_tls::files::TlsSettings;
 use rotunda_webhooks::AllowedNetwork;
 use serde::{Deserialize, Serialize};
 
-use crate::auth::{Cidr, TokenSetting};
-use crate::claim_keys::ClaimKeySetting;
-use crate::cors::SiteOrigin;
-use crate::limits::rate_limit::{LimitSetting, Quota, VenueLimitSetting};
+use self::check::InvalidSetting;
+use self::flags::{Flags, VARIABLES};
 
-use check::InvalidSetting;
-use flags::{Flags, VARIABLES};
-
-pub use byte_size::ByteSize;
-pub use certificates::HttpsSettings;
-pub use duration::DurationSetting;
-
-/// Largest accepted value of settings that count requests or connections: more than one router can serve.
-pub(crate) const MAX_COUNT: usize = 1_000_000;
+pub use self::byte_size::ByteSize;
+pub use self::certificates::HttpsSettings;
 
 /// All settings with their final values.
 #[derive(Clone, Debug, Deserialize, Serialize)]

@@ -13,12 +13,12 @@ use futures::future::join_all;
 use metrics::{counter, gauge, histogram};
 use rotunda_booking::command::{Probe, ProbeStep};
 use rotunda_booking::outcome::Outcome;
+use rotunda_front::backend::{Backend, ClientError};
 use rotunda_metrics::router as names;
 use rotunda_protocol::version::PROBES;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::backend::{Backend, ClientError};
 use crate::shard_outages::ShardOutages;
 
 /// The interval and the timeout of probes.

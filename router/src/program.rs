@@ -6,8 +6,14 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use anyhow::Context;
+use rotunda_front::backend::Backend;
+use rotunda_front::metrics;
+use rotunda_front::server::Listeners;
+use rotunda_front::state::RouterState;
+use rotunda_front::trace::{OsRandom, RandomSource as _};
 use rotunda_protocol::client::{ClientConfig, ClusterClient, RouterInfo};
 use rotunda_protocol::dial::{Secured, Tcp};
+use rotunda_sales::checkout;
 use rotunda_service::error_chain::error_chain;
 use rotunda_service::{reachability, shutdown, supervisor};
 use rotunda_telemetry::{logs, support, traces};
@@ -18,13 +24,9 @@ use tokio::runtime::{Handle, Runtime};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
-use crate::backend::Backend;
-use crate::checkout;
 use crate::config::Config;
-use crate::metrics;
 use crate::prober::{self, ProbeTiming};
-use crate::server::{Listeners, RouterState};
-use crate::trace::{OsRandom, RandomSource as _};
+use crate::{admin_http, api};
 
 /// Runs a router until SIGTERM or Ctrl-C, with the settings of this process's arguments and environment. Exit codes: 0
 /// after a drain, 1 on an error, 2 on invalid arguments, 130 if a second signal ends the drain.
@@ -81,7 +83,7 @@ fn build_runtime(name: &str, count: usize) -> anyhow::Result<Runtime> {
 }
 
 async fn serve(config: Config, streams: Handle) -> anyhow::Result<()> {
-    let listeners = Listeners::bind(&config)?;
+    let listeners = Listeners::bind(config.listeners())?;
     let page = metrics::install().context("cannot set up metrics")?;
     tokio::spawn(page.clone().upkeep());
     if let Some(endpoint) = &config.traces_endpoint {
@@ -117,7 +119,8 @@ async fn serve(config: Config, streams: Handle) -> anyhow::Result<()> {
     );
     let backend: Arc<dyn Backend> = Arc::new(backend);
     let providers = checkout::connect(&config.payment_provider)?;
-    let state = RouterState::with_providers(&config, Arc::clone(&backend), Arc::new(OsRandom), providers)?;
+    let app = api::app(&config, Arc::clone(&backend), Arc::new(OsRandom), providers)?;
+    let state = Arc::clone(app.state());
     state.live.set_runtime(streams);
     let stop = CancellationToken::new();
     if config.exit_with_parent {
@@ -160,7 +163,7 @@ async fn serve(config: Config, streams: Handle) -> anyhow::Result<()> {
     // This closure runs only if the runtime still schedules tasks, which is all that the watchdog has to prove:
     // everything else that could hang has its own deadline.
     tokio::spawn(supervisor::watchdog(|| std::future::ready(())));
-    listeners.serve(state, Some(page), stop).await;
+    listeners.serve(app, admin_http::admin(state, Some(page)), stop).await;
     tracing::info!("stopped");
     if traces::is_enabled() {
         let _ = tokio::task::spawn_blocking(traces::stop).await;
@@ -202,7 +205,7 @@ async fn reload_on_sighup(mut hangup: Signal, state: Arc<RouterState>, certifica
         state.contacts.reload();
         match Config::load() {
             Ok(config) => {
-                state.set_quotas(&config);
+                state.set_quotas(config.quotas());
                 if let Err(error) = logs::reset(&config.log) {
                     tracing::error!("SIGHUP: {error}");
                 }

@@ -51,7 +51,7 @@ fn every_operation_has_a_unique_name_and_its_roles() {
             // By default utoipa uses the name of the handler function, which says nothing without its module.
             assert!(
                 name.chars().any(char::is_uppercase) || name == "admit",
-                "{method} {path} has no row in OPERATIONS (router/src/api/docs/document.rs): {name}"
+                "{method} {path} has no row in OPERATIONS (router/src/docs/document.rs): {name}"
             );
             assert!(operation["x-roles"].is_array(), "{method} {path}");
         }

@@ -20,8 +20,8 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use fake_cluster::Fault;
+use rotunda_front::metrics;
 use rotunda_router::config::Config;
-use rotunda_router::metrics;
 use test_router::{TestRouter, config, hold, key, request};
 
 #[tokio::test]

@@ -210,7 +210,7 @@ async fn trace_logs_contain_the_trace_id_and_no_personal_data() {
             }
         }
     }
-    assert!(traced_lines.contains_key("rotunda_router"), "{traced_lines:?}");
+    assert!(traced_lines.contains_key("rotunda_front"), "{traced_lines:?}");
     assert!(traced_lines.contains_key("rotunda_node"), "{traced_lines:?}");
     cluster.kill(3);
     crate::debug_bundle::check(

@@ -71,7 +71,13 @@ fn route_pattern(route: &str) -> String {
 #[test]
 fn every_route_named_in_documents_exists() {
     let mut served = BTreeSet::new();
-    for file in tree::files("router/src", "rs") {
+    let folders = [
+        "router/src",
+        "router/front/src",
+        "router/sales/src",
+        "router/office/src",
+    ];
+    for file in folders.into_iter().flat_map(|folder| tree::files(folder, "rs")) {
         for (_, line) in file.code() {
             served.extend(
                 line.split('"')

@@ -35,7 +35,13 @@ const RULES: &[Rule] = &[
         // Manifests of backups are JSON for people and programs. Raft memberships are stored as JSON inside a
         // checksummed record, since they are rarely written and openraft may change their fields.
         allowed: &[
-            "router/src/api",
+            "router/front/src/body.rs",
+            "router/front/src/call.rs",
+            "router/front/src/event_source.rs",
+            "router/front/src/problem.rs",
+            "router/sales/src",
+            "router/office/src",
+            "router/src/docs",
             // Pages are clients of the HTTP API.
             "router/web/src",
             // Payment providers answer in JSON.

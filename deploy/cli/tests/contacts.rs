@@ -7,7 +7,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-use rotunda_router::contacts::Contacts;
+use rotunda_front::contacts::Contacts;
 
 fn new_key(file: &Path) -> Output {
     let rotunda = env!("CARGO_BIN_EXE_rotunda");

@@ -32,6 +32,14 @@ const SHORT_NAMES: &[(&str, &str)] = &[
     // Filters match the beginning of a target: without the colons, this one would cover `rotunda_raft_storage`.
     ("node", "rotunda_raft::"),
     ("router", "rotunda_router"),
+    ("router", "rotunda_front"),
+    ("router", "rotunda_sales"),
+    ("router", "rotunda_office"),
+    // The name of the program covers its crates, too.
+    ("rotunda_router", "rotunda_router"),
+    ("rotunda_router", "rotunda_front"),
+    ("rotunda_router", "rotunda_sales"),
+    ("rotunda_router", "rotunda_office"),
     ("protocol", "rotunda_protocol"),
     ("protocol", "rotunda_grpc"),
     ("storage", "rotunda_raft_storage"),

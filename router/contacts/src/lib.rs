@@ -12,7 +12,7 @@
 //! The same keys encrypt the secrets that sign webhooks.
 //!
 //! [`ContactKeys`] encrypts and decrypts; routers and relays use it. [`key_file`] defines the file; the command
-//! `rotunda contacts new-key` adds keys to it. This crate does not validate addresses: `router/src/contacts` does,
+//! `rotunda contacts new-key` adds keys to it. This crate does not validate addresses: `router/front/src/contacts` does,
 //! because only there an error can name its place in the request.
 
 pub mod key_file;

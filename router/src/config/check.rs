@@ -1,16 +1,16 @@
 //! Validates the final settings. Each one is checked on its own, so that an operator sees all errors at once.
 
 use rotunda_contacts::ContactKeys;
+use rotunda_front::auth::MAX_HOPS;
+use rotunda_front::claim_keys::MAX_CLAIM_KEYS;
+use rotunda_front::limits::memory_budget::MIN_MEMORY_BYTES;
+use rotunda_front::limits::{MAX_COUNT, rate_limit};
 use rotunda_payments::settings as payments;
 use rotunda_service::{listeners, reachability};
 use rotunda_telemetry::logs;
 use rotunda_telemetry::traces::{self, TraceError};
 
-use super::{Config, MAX_COUNT, certificates};
-use crate::auth::{MAX_HOPS, Tokens};
-use crate::claim_keys::MAX_CLAIM_KEYS;
-use crate::limits::memory_budget::MIN_MEMORY_BYTES;
-use crate::limits::rate_limit;
+use super::{Config, certificates};
 
 /// Maximum number of threads: more than any machine has cores, and few enough to start.
 const MAX_WORKERS: usize = 1_024;
@@ -118,7 +118,7 @@ fn check_tokens(config: &Config) -> Result<(), InvalidSetting> {
             format!("at most {MAX_CLAIM_KEYS} claim keys can be configured; remove those that are no longer in use"),
         );
     }
-    let Err(error) = Tokens::new(config) else {
+    let Err(error) = config.tokens() else {
         return Ok(());
     };
     let named = |name| config.token.iter().rposition(|token| Some(token.name.as_str()) == name);

@@ -4,15 +4,16 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Parser;
+use rotunda_front::auth::Cidr;
+use rotunda_front::cors::SiteOrigin;
+use rotunda_front::duration::DurationSetting;
+use rotunda_front::limits::rate_limit::Quota;
+use rotunda_telemetry::logs::Format as LogFormat;
 use rotunda_tls::files::TlsSettings;
 use rotunda_webhooks::AllowedNetwork;
 use serde::Serialize;
 
-use super::{ByteSize, DurationSetting, HttpsSettings};
-use crate::auth::Cidr;
-use crate::cors::SiteOrigin;
-use crate::limits::rate_limit::Quota;
-use rotunda_telemetry::logs::Format as LogFormat;
+use super::{ByteSize, HttpsSettings};
 
 /// The public HTTP API of a Rotunda cluster: forwards requests of visitors to the node that leads their venue's shard.
 ///

@@ -3,9 +3,9 @@
 
 use http::Method;
 use rotunda_booking::command::Role;
+use rotunda_front::access::{MATRIX, Rule, Scope};
+use rotunda_front::auth::{RoleName, TokenSetting};
 use rotunda_protocol::version::RELAYS;
-use rotunda_router::access::{MATRIX, Rule, Scope};
-use rotunda_router::auth::{RoleName, TokenSetting};
 use rotunda_router::config::Config;
 use serde_json::json;
 

@@ -220,7 +220,7 @@ async fn streams_are_limited_per_caller_and_in_total() {
 #[tokio::test]
 async fn event_stream_is_refused_without_a_change_stream() {
     let router = TestRouter::with_catalogue(Config {
-        request_deadline: rotunda_router::config::DurationSetting(Duration::from_millis(300)),
+        request_deadline: rotunda_front::duration::DurationSetting(Duration::from_millis(300)),
         ..config()
     })
     .await;

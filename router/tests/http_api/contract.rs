@@ -5,10 +5,10 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use rotunda_booking::ids::VenueNo;
-use rotunda_router::api::error::Code;
-use rotunda_router::backend::ClientError;
-use rotunda_router::catalogue_cache::CatalogueCache;
-use rotunda_router::limits::memory_budget::{MIN_MEMORY_BYTES, MemoryBudget};
+use rotunda_front::backend::ClientError;
+use rotunda_front::catalogue_cache::CatalogueCache;
+use rotunda_front::limits::memory_budget::{MIN_MEMORY_BYTES, MemoryBudget};
+use rotunda_front::problem::Code;
 use tokio::time::Instant;
 
 use crate::fake_cluster::Fault;

@@ -16,6 +16,11 @@ use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Outcome, Reply};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::{ServiceDay, Timestamp};
+use rotunda_front::backend::{
+    Answered, Backend, CalendarUpdate, ClientError, ClusterLimit, ClusterLimits, DrainStatus, NewToken, ShardMap,
+    Submitted, TokenOutcome, VenueUpdate,
+};
+use rotunda_front::trace::RandomSource;
 use rotunda_inventory::live::{PollResult, Watcher};
 use rotunda_inventory::queries;
 use rotunda_inventory::rows::MapRows;
@@ -24,11 +29,6 @@ use rotunda_protocol::proto::admin;
 use rotunda_protocol::session::{SessionChange, SessionInfo};
 use rotunda_protocol::shard_map::{NodeInfo, ReplicaInfo, ShardInfo, VenueInfo};
 use rotunda_protocol::token::{AuditStamp, Holder, TokenInfo, plain_name, qualified_name};
-use rotunda_router::backend::{
-    Answered, Backend, CalendarUpdate, ClientError, ClusterLimit, ClusterLimits, DrainStatus, NewToken, ShardMap,
-    Submitted, TokenOutcome, VenueUpdate,
-};
-use rotunda_router::trace::RandomSource;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 

@@ -11,7 +11,7 @@ use rotunda_booking::relay::{
     Subscription, SubscriptionChange, Undelivered,
 };
 use rotunda_booking::time::Timestamp;
-use rotunda_router::backend::Backend;
+use rotunda_front::backend::Backend;
 use tokio::time::Instant;
 
 use crate::test_router::TestRouter;

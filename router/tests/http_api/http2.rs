@@ -7,7 +7,7 @@ use bytes::Bytes;
 use h2::Reason;
 use h2::client::SendRequest;
 use http::{Method, Request};
-use rotunda_router::connections::http2::MAX_STREAMS;
+use rotunda_front::connections::http2::MAX_STREAMS;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 

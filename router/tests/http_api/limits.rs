@@ -7,10 +7,11 @@ use bytes::Bytes;
 use futures::stream;
 use http::Request;
 use rotunda_booking::command::Role;
-use rotunda_router::access::RouteClass;
-use rotunda_router::backend::{Backend, ClusterLimit};
-use rotunda_router::config::{Config, DurationSetting};
-use rotunda_router::limits::rate_limit::{LimitSetting, LimitedRole, VenueLimitSetting};
+use rotunda_front::access::RouteClass;
+use rotunda_front::backend::{Backend, ClusterLimit};
+use rotunda_front::duration::DurationSetting;
+use rotunda_front::limits::rate_limit::{LimitSetting, LimitedRole, VenueLimitSetting};
+use rotunda_router::config::Config;
 
 use crate::test_router::{ADMIN, MANAGER, NETWORK, TestRouter, config, hold, key, request};
 
@@ -434,9 +435,9 @@ async fn quotas_change_at_runtime() {
         answer.status.as_u16()
     };
     assert_eq!([from(1).await, from(2).await], [201, 429]);
-    router.state.set_quotas(&with_rate_limit("off"));
+    router.state.set_quotas(with_rate_limit("off").quotas());
     assert_eq!([from(3).await, from(4).await, from(5).await], [201, 201, 201]);
-    router.state.set_quotas(&with_rate_limit("2/1000m"));
+    router.state.set_quotas(with_rate_limit("2/1000m").quotas());
     assert_eq!([from(6).await, from(7).await, from(8).await], [201, 201, 429]);
 }
 
@@ -482,7 +483,7 @@ async fn cluster_quotas_override_only_matching_settings() {
     // Setting the same quota again, or changing another one, does not refill a quota.
     assert_eq!(set(cluster_limits("counter", "3/1000m")).await, 200);
     assert_eq!([shop(12).await, from(13).await], [429, 429]);
-    router.state.set_quotas(&with_rate_limit("3/1000m"));
+    router.state.set_quotas(with_rate_limit("3/1000m").quotas());
     assert_eq!([shop(14).await, from(15).await], [429, 429]);
     // A quota of operators cannot prevent them from changing it.
     assert_eq!(set(cluster_limits("operator", "1/1000m")).await, 200);

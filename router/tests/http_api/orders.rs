@@ -13,11 +13,11 @@ use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::orders::{OrderCommand, OrderId};
 use rotunda_booking::query::{Answer as Found, Query};
+use rotunda_front::backend::Backend;
 use rotunda_payments::payment::PaymentState;
-use rotunda_router::backend::Backend;
+use rotunda_router::api;
 use rotunda_router::config::Config;
-use rotunda_router::server::RouterState;
-use rotunda_router::{api, checkout};
+use rotunda_sales::checkout;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -356,8 +356,8 @@ async fn one_address_cannot_use_up_the_providers_requests() {
 async fn router_without_a_provider_says_so() {
     let router = TestRouter::with_orders(config()).await;
     let random = Arc::new(CountingRandom::default());
-    let state = RouterState::new(&config(), router.cluster.clone(), random).unwrap();
-    let app = api::app(state.clone());
+    let app = api::app(&config(), router.cluster.clone(), random, Default::default()).unwrap();
+    let state = app.state().clone();
     let router = TestRouter { state, app, ..router };
     let placed = router.post("/v1/orders", &key(1), &hold(1)).await;
     let path = format!("/v1/orders/{}/payments", text(&placed, "id"));

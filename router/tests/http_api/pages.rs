@@ -1,9 +1,9 @@
 //! Tests how the router serves web pages: addresses, caching, policies, quotas, and wrong requests. Purchases are
 //! tested in a browser, in `chaos-tests/pages`.
 
-use rotunda_router::access::RouteClass;
+use rotunda_front::access::RouteClass;
+use rotunda_front::limits::rate_limit::LimitSetting;
 use rotunda_router::config::Config;
-use rotunda_router::limits::rate_limit::LimitSetting;
 
 use crate::test_router::{Answer, TestRouter, claim, config, request};
 

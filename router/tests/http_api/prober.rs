@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use rotunda_booking::command::{Probe, ProbeStep};
+use rotunda_front::backend::Backend as _;
 use rotunda_protocol::version::PROBES;
-use rotunda_router::backend::Backend as _;
 use rotunda_router::prober::{ProbeResult, ProbeTiming, probe_shard, run};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

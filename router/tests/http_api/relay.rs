@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use rotunda_booking::ids::VenueNo;
+use rotunda_front::auth::{RoleName, TokenSetting};
 use rotunda_protocol::version::RELAYS;
-use rotunda_router::auth::{RoleName, TokenSetting};
 use rotunda_router::config::Config;
 use serde_json::{Value, json};
 

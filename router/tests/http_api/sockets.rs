@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rotunda_front::server::Listeners;
+use rotunda_router::admin_http;
 use rotunda_router::config::Config;
-use rotunda_router::server::Listeners;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
@@ -33,10 +34,11 @@ pub(crate) async fn start(config: Config) -> RunningRouter {
         ..config
     };
     let router = TestRouter::with_catalogue(config.clone()).await;
-    let bound = Listeners::bind(&config).unwrap();
+    let bound = Listeners::bind(config.listeners()).unwrap();
     let (http, https, admin) = (bound.http(), bound.https(), bound.admin());
     let stop = CancellationToken::new();
-    let served = tokio::spawn(bound.serve(Arc::clone(&router.state), None, stop.clone()));
+    let admin_routes = admin_http::admin(Arc::clone(&router.state), None);
+    let served = tokio::spawn(bound.serve(router.app.clone(), admin_routes, stop.clone()));
     RunningRouter {
         router,
         http,

@@ -5,7 +5,7 @@ use axum::body::{Body, BodyDataStream};
 use futures::StreamExt;
 use futures::future::join_all;
 use rotunda_booking::command::Role;
-use rotunda_router::access::MATRIX;
+use rotunda_front::access::MATRIX;
 use serde_json::{Value, json};
 use tower::ServiceExt;
 

@@ -14,13 +14,15 @@ use http_body_util::BodyExt;
 use rotunda_booking::claim::Claim;
 use rotunda_booking::ticket_key::public_key;
 use rotunda_booking::time::Timestamp;
+use rotunda_front::app::App;
+use rotunda_front::auth::{RoleName, TokenSetting};
+use rotunda_front::claim_keys::{ClaimKeySetting, PublicKey};
+use rotunda_front::duration::DurationSetting;
+use rotunda_front::state::RouterState;
 use rotunda_payments::Provider;
 use rotunda_protocol::version::ORDERS;
-use rotunda_router::api::{self, App};
-use rotunda_router::auth::{RoleName, TokenSetting};
-use rotunda_router::claim_keys::{ClaimKeySetting, PublicKey};
-use rotunda_router::config::{Config, DurationSetting};
-use rotunda_router::server::RouterState;
+use rotunda_router::api;
+use rotunda_router::config::Config;
 use tower::ServiceExt;
 
 use crate::fake_cluster::{CountingRandom, FakeCluster};
@@ -112,8 +114,8 @@ impl TestRouter {
     fn of_cluster(cluster: Arc<FakeCluster>, provider: Arc<ScriptedProvider>, config: &Config) -> Self {
         let providers = BTreeMap::from([(PROVIDER.to_owned(), provider.clone() as Arc<dyn Provider>)]);
         let random = Arc::new(CountingRandom::default());
-        let state = RouterState::with_providers(config, cluster.clone(), random, providers).unwrap();
-        let app = api::app(state.clone());
+        let app = api::app(config, cluster.clone(), random, providers).unwrap();
+        let state = app.state().clone();
         Self {
             cluster,
             provider,

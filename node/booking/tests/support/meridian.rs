@@ -5,7 +5,7 @@
 #![allow(dead_code, reason = "each test that includes this uses a part of it")]
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test may panic")]
 
-#[path = "../../../../router/src/api/network/file.rs"]
+#[path = "../../../../router/office/src/catalogue/file.rs"]
 mod file;
 
 use rotunda_booking::catalogue::{NetworkDefinition, NetworkDescription, ProductDefinition, VenueDefinition, validate};

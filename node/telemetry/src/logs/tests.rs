@@ -50,6 +50,10 @@ fn short_names_stand_for_our_own_parts() {
     );
     assert_eq!(expand_name("nodes=debug"), "nodes=debug");
     assert_eq!(expand_name("info"), "info");
+    for name in ["router=off", "rotunda_router=off"] {
+        let crates = "rotunda_router=off,rotunda_front=off,rotunda_sales=off,rotunda_office=off";
+        assert_eq!(expand_name(name), crates);
+    }
     assert_eq!(expand_name("brokers=off"), "async_nats=off,lapin=off,rskafka=off");
 }
 

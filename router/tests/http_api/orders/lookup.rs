@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use rotunda_router::backend::Backend;
+use rotunda_front::backend::Backend;
 use serde_json::{Value, json};
 
 use super::{PASS, PAYMENT, pay, text};

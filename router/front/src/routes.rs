@@ -1,0 +1,120 @@
+//! Collects the routes of all features. Each feature has a function `routes` that adds its own to [`Routes`], each with
+//! its row of the access matrix, and the state that only this feature uses. The program chains these functions.
+//!
+//! The OpenAPI document is generated from the same handler functions that serve the routes.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::handler::Handler;
+use axum::routing::get;
+use http::{Extensions, Method};
+use utoipa::openapi::OpenApi;
+use utoipa::openapi::path::PathItem;
+use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
+
+use crate::access::{PAGE, Rule, Rules};
+use crate::state::RouterState;
+
+/// A router under construction, in which each route has a rule.
+pub struct Routes {
+    router: OpenApiRouter<Arc<RouterState>>,
+    rules: Rules,
+    features: Extensions,
+}
+
+impl Routes {
+    /// A builder without routes. `document` has the parts of the OpenAPI document that no route adds.
+    pub fn documented_in(document: OpenApi) -> Self {
+        Self {
+            router: OpenApiRouter::with_openapi(document),
+            rules: Rules::default(),
+            features: Extensions::new(),
+        }
+    }
+
+    /// Adds a handler as the macro `routes!` describes it.
+    pub fn route(mut self, rule: Rule, routes: UtoipaMethodRouter<Arc<RouterState>>) -> Self {
+        for (path, item) in &routes.1.paths {
+            for method in methods(item) {
+                self.rules.add(method, path, rule);
+            }
+        }
+        self.router = self.router.routes(routes);
+        self
+    }
+
+    /// Adds the state of a feature. Its handlers find it by its type, with [`Call::feature`](crate::call::Call::feature).
+    #[must_use]
+    pub fn with_state<T: Send + Sync + 'static>(mut self, state: T) -> Self {
+        self.features.insert(Arc::new(state));
+        self
+    }
+
+    /// Ends the documented part: returns the OpenAPI document, and a builder for further pages.
+    pub fn finish(self) -> (Pages, OpenApi) {
+        let (router, document) = self.router.split_for_parts();
+        let (rules, features) = (self.rules, self.features);
+        (
+            Pages {
+                router,
+                rules,
+                features,
+            },
+            document,
+        )
+    }
+}
+
+/// A router under construction with [`Pages::page`]s, which are not in the OpenAPI document.
+pub struct Pages {
+    router: Router<Arc<RouterState>>,
+    rules: Rules,
+    features: Extensions,
+}
+
+impl Pages {
+    /// Adds a page, which has only GET.
+    pub fn page<H, T>(mut self, rule: Rule, path: &str, handler: H) -> Self
+    where
+        H: Handler<T, Arc<RouterState>>,
+        T: 'static,
+    {
+        self.rules.add(Method::GET, path, rule);
+        self.router = self.router.route(path, get(handler));
+        self
+    }
+
+    /// Adds the rules of the web pages. `crate::web` serves them without this router.
+    pub(crate) fn with_web_pages(mut self) -> Self {
+        for template in &rotunda_web::ROUTES {
+            self.rules.add(template.method.clone(), template.path, PAGE);
+        }
+        self
+    }
+
+    /// The rules of the routes so far.
+    pub fn rules(&self) -> &Rules {
+        &self.rules
+    }
+
+    /// The finished router, the rules of its routes, and the state of the features.
+    pub(crate) fn finish(self) -> (Router<Arc<RouterState>>, Arc<Rules>, Extensions) {
+        (self.router, Arc::new(self.rules), self.features)
+    }
+}
+
+fn methods(item: &PathItem) -> impl Iterator<Item = Method> {
+    let all = [
+        (&item.get, Method::GET),
+        (&item.put, Method::PUT),
+        (&item.post, Method::POST),
+        (&item.delete, Method::DELETE),
+        (&item.patch, Method::PATCH),
+        (&item.head, Method::HEAD),
+        (&item.options, Method::OPTIONS),
+        (&item.trace, Method::TRACE),
+    ];
+    let defined = all.into_iter().filter(|(operation, _)| operation.is_some());
+    defined.map(|(_, method)| method).collect::<Vec<_>>().into_iter()
+}

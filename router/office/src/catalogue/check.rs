@@ -1,0 +1,120 @@
+//! Turns an edited venue into a definition, with the validation of an import and the checks that only an edit needs.
+
+use rotunda_booking::catalogue::{self, ProductDefinition, VenueDefinition};
+use rotunda_booking::command::Role;
+use rotunda_front::body::{pointer, without_rust_types};
+use rotunda_front::problem::{Code, Issue, Problem};
+use serde_json::{Value, json};
+
+use super::file::NetworkFile;
+use super::{changes, texts};
+
+/// The fields of a venue that only operators may change. They decide where money goes, what invoices say, and which
+/// sites may show the shop.
+const OPERATOR_FIELDS: [&str; 5] = ["currency", "time_zone", "payment", "embed_origins", "seller"];
+
+/// The venue's pointer in the file that is validated.
+const VENUE: &str = "/venues/0";
+
+/// Refuses changes that the role may not make.
+pub(super) fn authorize(role: Role, before: &Value, after: &Value) -> Result<(), Problem> {
+    let mut changed = OPERATOR_FIELDS.to_vec();
+    changed.retain(|field| before[field] != after[field]);
+    if role == Role::Operator || changed.is_empty() {
+        return Ok(());
+    }
+    let detail = format!(
+        "Only an operator may change `{}`. Nothing was changed.",
+        changed.join("`, `")
+    );
+    let issue = |field| Issue::new(format!("/{field}"), "only an operator may change this");
+    Err(Problem::new(Code::Forbidden, detail).issues(changed.iter().map(issue).collect()))
+}
+
+/// Validates `edited`. `body` is the pointer of the part that the request's body describes; errors point into it.
+pub(super) fn definition(
+    before: &VenueDefinition,
+    edited: &Value,
+    body: Option<&str>,
+) -> Result<VenueDefinition, Problem> {
+    let issue = |pointer: &str, detail: String| {
+        let pointer = pointer.strip_prefix(VENUE).unwrap_or(pointer);
+        let inside = body.and_then(|body| pointer.strip_prefix(body));
+        match inside.filter(|rest| rest.is_empty() || rest.starts_with('/')) {
+            Some(pointer) => Issue::new(pointer, detail),
+            None => Issue::new("", format!("{}: {detail}", changes::with_ids(edited, pointer))),
+        }
+    };
+    // The cluster does not know the network's defaults. A product that names no value gets the venue's usual one.
+    let usual = |value: fn(&ProductDefinition) -> u32| {
+        let values = || before.products.iter().map(value);
+        values()
+            .rev()
+            .max_by_key(|one| values().filter(|other| other == one).count())
+    };
+    let file = json!({
+        "network": {
+            "id": "network",
+            "name": "Network",
+            "hold_minutes": usual(|product| product.hold_minutes),
+            "max_units_per_booking": usual(|product| product.max_units_per_booking),
+        },
+        "venues": [edited],
+    });
+    let file: NetworkFile = serde_path_to_error::deserialize(file).map_err(|error| {
+        let detail = without_rust_types(&error.inner().to_string());
+        invalid(Code::InvalidBody, vec![issue(&pointer(error.path()), detail)])
+    })?;
+    let mut description = file.into();
+    texts::normalize(&mut description);
+    let network = catalogue::validate(&description).map_err(|problems| {
+        let issues = problems
+            .into_iter()
+            .map(|problem| issue(&problem.pointer, problem.detail));
+        invalid(Code::InvalidCatalogue, issues.collect())
+    })?;
+    let venue = network.venues.into_iter().next();
+    let mut after = venue.ok_or_else(|| Problem::new(Code::Internal, "Validation returned no venue."))?;
+    after
+        .storefront
+        .network_name
+        .clone_from(&before.storefront.network_name);
+    // All museums of a bundle must split its price alike, so the shares stay as the last import computed them.
+    after.checkout.bundles.clone_from(&before.checkout.bundles);
+    check_bundles(before, &after)?;
+    Ok(after)
+}
+
+fn invalid(code: Code, issues: Vec<Issue>) -> Problem {
+    let plural = if issues.len() == 1 { "problem" } else { "problems" };
+    Problem::new(code, format!("{} {plural}; nothing was changed.", issues.len())).issues(issues)
+}
+
+/// Refuses a definition that lacks what one of its bundles needs.
+fn check_bundles(before: &VenueDefinition, after: &VenueDefinition) -> Result<(), Problem> {
+    for bundle in &after.checkout.bundles {
+        let Some(leg) = bundle.legs.iter().position(|(venue, _)| *venue == after.slug) else {
+            continue;
+        };
+        let wanted = &bundle.legs[leg].1;
+        let mut units = bundle.units.iter().filter_map(|unit| unit.units.get(leg));
+        let needs = match after.products.iter().find(|product| product.slug == *wanted) {
+            _ if after.currency != before.currency => Some(format!("prices in {}", before.currency)),
+            None => Some(format!("the product `{wanted}`")),
+            Some(product) => units
+                .find(|unit| product.units.iter().all(|known| known.slug != **unit))
+                .map(|unit| format!("the unit `{unit}` of `{wanted}`")),
+        };
+        if let Some(needs) = needs {
+            let detail = format!(
+                "The bundle `{}` needs {needs}. An operator can change the bundle in the network's catalogue file. \
+                 Nothing was changed.",
+                bundle.slug
+            );
+            return Err(
+                Problem::new(Code::CatalogueConflict, detail).issue("", format!("{} needs {needs}", bundle.name))
+            );
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,370 @@
+//! Writes definitions as a catalogue file has them: the inverse of validation. Validating the result gives the same
+//! definition, except for the bundles and the network's name, which a file has outside of its venues.
+//!
+//! Every struct is taken apart completely, so that a new field of a definition does not compile until it is written
+//! here.
+
+use rotunda_booking::catalogue::{
+    Artwork, BundleDefinition, BundleUnitDefinition, Checkout, EVERY_DAY, GoodDefinition, GoodKind, Links, Opening,
+    PriceRule, Pricing, ProductDefinition, ProductKind, Seller, Storefront, Texts, Theme, Translation, UnitDefinition,
+    VenueDefinition,
+};
+use rotunda_front::problem::Problem;
+use rotunda_front::venue_clock::{VenueClock, unknown_zone};
+use serde_json::{Map, Value, json};
+
+const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+
+/// One element of a file's `venues`.
+pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
+    let VenueDefinition {
+        slug,
+        name,
+        language,
+        texts,
+        city,
+        time_zone,
+        currency,
+        currency_digits: _,
+        tax_basis_points,
+        building_capacity,
+        exits_scanned,
+        void_minutes,
+        checkout,
+        storefront,
+        opening,
+        closed,
+        products,
+        goods,
+        seller,
+    } = definition;
+    let Checkout {
+        payment_required,
+        minutes,
+        bundles: _,
+    } = checkout;
+    let Storefront {
+        network_name: _,
+        address,
+        theme,
+        links: Links {
+            terms,
+            privacy,
+            imprint,
+        },
+        embed_origins,
+        cities,
+    } = storefront;
+    let clock = VenueClock::of(definition).ok_or_else(|| unknown_zone(slug))?;
+    let mut translations = translations(texts);
+    for (language, city) in cities {
+        translations[language]["city"] = json!(city);
+    }
+    let hours = |Opening {
+                     days,
+                     from_minute,
+                     to_minute,
+                 }: &Opening| {
+        json!({ "days": weekdays(*days), "from": time(*from_minute), "to": time(*to_minute) })
+    };
+    let mut venue = present(json!({
+        "id": slug,
+        "name": name,
+        "language": unless_empty(language),
+        "description": unless_empty(&texts.description),
+        "translations": translations,
+        "city": city,
+        "time_zone": time_zone,
+        "currency": currency,
+        "tax_basis_points": tax_basis_points,
+        "building_capacity": building_capacity,
+        "exits_scanned": exits_scanned,
+        "void_minutes": void_minutes,
+        "payment": if *payment_required { "required" } else { "optional" },
+        "checkout_minutes": minutes,
+        "address": address,
+        "theme": theme.as_ref().map(self::theme),
+        "links": present(json!({ "terms": terms, "privacy": privacy, "imprint": imprint })),
+        "seller": seller.as_ref().map(self::seller),
+    }));
+    // These lists are written even if they are empty: a file needs some of them, and an edit adds to the others.
+    venue["embed_origins"] = json!(embed_origins);
+    venue["opening"] = opening.iter().map(hours).collect();
+    venue["closed"] = closed.iter().map(ToString::to_string).collect();
+    venue["products"] = products.iter().map(|one| product(one, &clock)).collect();
+    venue["goods"] = goods.iter().map(good).collect();
+    Ok(venue)
+}
+
+fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
+    let ProductDefinition {
+        slug,
+        name,
+        texts,
+        kind,
+        slot_minutes,
+        visit_minutes,
+        capacity,
+        last_entry_before_close_minutes,
+        on_sale,
+        book_ahead_days,
+        hold_minutes,
+        min_units_per_booking,
+        max_units_per_booking,
+        min_to_run,
+        cutoff_minutes,
+        guides,
+        re_entry,
+        early_entry_minutes,
+        units,
+        pricing,
+    } = product;
+    let Pricing {
+        tax_basis_points,
+        rules,
+        limits: _,
+    } = pricing;
+    let has_slots = *kind != ProductKind::Day;
+    let on_sale = on_sale.map(|at| {
+        let mut text = at.to_rfc3339(clock.offset_minutes(at).unwrap_or(0));
+        text.truncate(text.len().saturating_sub("+00:00".len()));
+        text.strip_suffix(":00").unwrap_or(&text).to_owned()
+    });
+    present(json!({
+        "id": slug,
+        "name": name,
+        "description": unless_empty(&texts.description),
+        "translations": translations(texts),
+        "kind": kind.as_str(),
+        "slot_minutes": has_slots.then_some(slot_minutes),
+        "visit_minutes": has_slots.then_some(visit_minutes),
+        "capacity_per_slot": has_slots.then_some(capacity),
+        "capacity_per_day": (!has_slots).then_some(capacity),
+        "last_entry_before_close_minutes": last_entry_before_close_minutes,
+        "on_sale": on_sale,
+        "book_ahead_days": book_ahead_days,
+        "hold_minutes": hold_minutes,
+        "min_units_per_booking": min_units_per_booking,
+        "max_units_per_booking": max_units_per_booking,
+        "min_to_run": min_to_run,
+        "cutoff_minutes": min_to_run.map(|_| cutoff_minutes),
+        "guides": guides,
+        "re_entry": re_entry,
+        "early_entry_minutes": early_entry_minutes,
+        "tax_basis_points": tax_basis_points,
+        "price_rules": rules.iter().map(price_rule).collect::<Value>(),
+        "units": units.iter().map(|one| unit(one, pricing)).collect::<Value>(),
+    }))
+}
+
+fn unit(unit: &UnitDefinition, pricing: &Pricing) -> Value {
+    let UnitDefinition {
+        slug,
+        name,
+        texts,
+        kind,
+        price,
+        pax,
+        min_age,
+        max_age,
+        accompanied_by,
+        max_quantity,
+        requires,
+        id_required,
+    } = unit;
+    let limits = pricing.limits_of(slug);
+    present(json!({
+        "id": slug,
+        "name": name,
+        "description": unless_empty(&texts.description),
+        "translations": translations(texts),
+        "type": kind,
+        "price": price,
+        "min_price": limits.and_then(|limits| limits.min_price),
+        "max_price": limits.and_then(|limits| limits.max_price),
+        "pax": (*pax != 1).then_some(pax),
+        "min_age": min_age,
+        "max_age": max_age,
+        "accompanied_by": accompanied_by,
+        "max_quantity": max_quantity,
+        "requires": requires,
+        "id_required": id_required.then_some(true),
+    }))
+}
+
+fn price_rule(rule: &PriceRule) -> Value {
+    let PriceRule {
+        name,
+        texts,
+        days,
+        from_minute,
+        to_minute,
+        first_day,
+        last_day,
+        min_days_ahead,
+        max_days_ahead,
+        min_sold_basis_points,
+        basis_points,
+    } = rule;
+    let always = PriceRule::always(0);
+    present(json!({
+        "name": name,
+        "translations": translations(texts),
+        "days": (*days != EVERY_DAY).then(|| weekdays(*days)),
+        "from": (*from_minute != always.from_minute).then(|| time(*from_minute)),
+        "to": (*to_minute != always.to_minute).then(|| time(*to_minute)),
+        "first_day": first_day.map(|day| day.to_string()),
+        "last_day": last_day.map(|day| day.to_string()),
+        "min_days_ahead": min_days_ahead,
+        "max_days_ahead": max_days_ahead,
+        "min_sold_basis_points": min_sold_basis_points,
+        "basis_points": basis_points,
+    }))
+}
+
+fn good(good: &GoodDefinition) -> Value {
+    let GoodDefinition {
+        slug,
+        name,
+        texts,
+        kind,
+        price,
+        min_amount,
+        max_amount,
+        suggested,
+        tax_basis_points,
+        max_quantity,
+        online,
+        valid_months,
+    } = good;
+    present(json!({
+        "id": slug,
+        "name": name,
+        "description": unless_empty(&texts.description),
+        "translations": translations(texts),
+        "kind": kind.as_str(),
+        "price": price,
+        "min_amount": price.is_none().then_some(min_amount),
+        "max_amount": price.is_none().then_some(max_amount),
+        "suggested": suggested,
+        "tax_basis_points": (*kind != GoodKind::GiftCard).then_some(tax_basis_points),
+        "max_quantity": max_quantity,
+        "online": online,
+        "valid_months": valid_months,
+    }))
+}
+
+fn seller(seller: &Seller) -> Value {
+    let Seller {
+        name,
+        address,
+        tax_id,
+        register,
+        email,
+        footer,
+        series,
+        tax_note,
+        certified_till,
+        accounts,
+    } = seller;
+    present(json!({
+        "name": name,
+        "address": address,
+        "tax_id": tax_id,
+        "register": register,
+        "email": email,
+        "footer": footer,
+        "series": series,
+        "tax_note": tax_note,
+        "certified_till": certified_till,
+        "accounts": accounts.iter().cloned().collect::<Value>(),
+    }))
+}
+
+fn theme(theme: &Theme) -> Value {
+    let Theme {
+        colour,
+        dark_colour,
+        artwork,
+    } = theme;
+    let (field, artwork) = match artwork {
+        Artwork::Pattern(name) => ("pattern", name),
+        Artwork::Picture(url) => ("picture", url),
+    };
+    // Left out if it is derived, so that it follows a new `colour`.
+    let dark_colour = (*dark_colour != colour.for_dark_mode()).then(|| dark_colour.to_string());
+    present(json!({ "colour": colour.to_string(), "dark_colour": dark_colour, field: artwork }))
+}
+
+/// One element of a file's `bundles`. The language of its name is that of the network.
+pub(super) fn bundle(bundle: &BundleDefinition) -> Value {
+    let BundleDefinition {
+        slug,
+        name,
+        language: _,
+        texts,
+        legs,
+        currency,
+        units,
+    } = bundle;
+    let unit = |BundleUnitDefinition {
+                    slug,
+                    price,
+                    units,
+                    shares: _,
+                }: &BundleUnitDefinition| {
+        let venues = legs.iter().map(|(venue, _)| venue.clone());
+        json!({ "id": slug, "price": price, "legs": venues.zip(units.iter().cloned()).collect::<Value>() })
+    };
+    let leg = |(venue, product): &(String, String)| json!({ "venue": venue, "product": product });
+    present(json!({
+        "id": slug,
+        "name": name,
+        "translations": translations(texts),
+        "legs": legs.iter().map(leg).collect::<Value>(),
+        "currency": currency,
+        "units": units.iter().map(unit).collect::<Value>(),
+    }))
+}
+
+fn translations(texts: &Texts) -> Value {
+    let translation = |Translation {
+                           language,
+                           name,
+                           description,
+                       }: &Translation| {
+        (
+            language.clone(),
+            present(json!({ "name": name, "description": description })),
+        )
+    };
+    Value::Object(texts.translations.iter().map(translation).collect::<Map<_, _>>())
+}
+
+fn weekdays(days: u8) -> Vec<&'static str> {
+    let all = (0..).zip(WEEKDAYS);
+    all.filter(|(bit, _)| days >> bit & 1 == 1)
+        .map(|(_, name)| name)
+        .collect()
+}
+
+fn time(minute: u16) -> String {
+    format!("{:02}:{:02}", minute / 60, minute % 60)
+}
+
+fn unless_empty(text: &str) -> Option<&str> {
+    Some(text).filter(|text| !text.is_empty())
+}
+
+/// Removes the fields of an object that are null, or an empty list or object.
+pub(super) fn present(mut object: Value) -> Value {
+    if let Value::Object(fields) = &mut object {
+        fields.retain(|_, value| match value {
+            Value::Null => false,
+            Value::Array(elements) => !elements.is_empty(),
+            Value::Object(fields) => !fields.is_empty(),
+            _ => true,
+        });
+    }
+    object
+}

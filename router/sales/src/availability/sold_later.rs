@@ -1,0 +1,65 @@
+//! Requested days that are not on sale yet, and when their sale begins. Without this, an empty list of slots would not
+//! say why it is empty.
+
+use rotunda_booking::catalogue::{ProductDefinition, VenueDefinition};
+use rotunda_booking::time::{ServiceDay, Timestamp};
+use rotunda_front::venue_clock::VenueClock;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+const DAY_MILLIS: i64 = 24 * 60 * 60 * 1000;
+
+/// A product that is not on sale yet for some of the requested days.
+#[derive(Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub(crate) struct SoldLater<'a> {
+    /// Product id.
+    #[schema(example = "general")]
+    product: &'a str,
+    /// The first requested day that is not on sale yet.
+    #[schema(example = "2027-06-01")]
+    day: String,
+    /// The day on which the sale for `day` begins. The sale for each following day begins a day later.
+    #[schema(example = "2027-03-04")]
+    on_sale_from: String,
+}
+
+/// Products that at the time `now` are not on sale yet for some of the days `from` to `to`, both inclusive. In the
+/// order of the catalogue.
+pub(super) fn sold_later<'a>(
+    definition: &'a VenueDefinition,
+    is_wanted: impl Fn(usize, &ProductDefinition) -> bool,
+    (from, to): (ServiceDay, ServiceDay),
+    now: Timestamp,
+) -> Vec<SoldLater<'a>> {
+    let products = definition.products.iter().enumerate();
+    let products = products.filter(|(position, product)| is_wanted(*position, product));
+    // Fast path: most requests are for the next days, and need no time zone calculation. The venue's current service
+    // day is at most two days before the current day in UTC.
+    let earliest_today = day_in_utc(now).plus_days(-2);
+    let mut products = products
+        .filter(|(_, product)| product.sold_through(earliest_today) < to)
+        .peekable();
+    if products.peek().is_none() {
+        return Vec::new();
+    }
+    let Some(today) = VenueClock::of(definition).and_then(|clock| clock.service_day(now)) else {
+        return Vec::new();
+    };
+    products
+        .filter(|(_, product)| product.sold_through(today) < to)
+        .map(|(_, product)| {
+            let through = product.sold_through(today);
+            let day = from.max(through.plus_days(1));
+            SoldLater {
+                product: &product.slug,
+                day: day.to_string(),
+                on_sale_from: today.plus_days(day.0 - through.0).to_string(),
+            }
+        })
+        .collect()
+}
+
+/// The date in UTC at an instant.
+pub(super) fn day_in_utc(now: Timestamp) -> ServiceDay {
+    ServiceDay(i32::try_from(now.0.div_euclid(DAY_MILLIS)).unwrap_or(i32::MAX))
+}

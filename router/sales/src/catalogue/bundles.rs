@@ -1,0 +1,118 @@
+//! Lists bundles: offers that cover several museums.
+
+use axum::response::Response;
+use http::StatusCode;
+use rotunda_booking::catalogue::BundleDefinition;
+use rotunda_front::call::{Call, json, no_store, unavailable};
+use rotunda_front::language::Localizer;
+use rotunda_front::problem::{Problem, ProblemBody};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::views::Money;
+
+/// The bundles of all networks.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct BundleList<'a> {
+    bundles: Vec<Bundle<'a>>,
+}
+
+/// An offer that covers several museums: a place at each of them, or none.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct Bundle<'a> {
+    /// Bundle id, for an order.
+    #[schema(example = "lisbon-pass")]
+    id: &'a str,
+    /// Name, in the chosen language.
+    name: &'a str,
+    /// The museums, in the order in which an order names their slots.
+    venues: Vec<BundleVenue<'a>>,
+    /// Ticket types, with the price of all museums together.
+    units: Vec<BundleUnit<'a>>,
+    /// Whether an order can contain the bundle. It cannot if its museums sell in several currencies.
+    can_be_ordered: bool,
+}
+
+/// A museum of a bundle.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct BundleVenue<'a> {
+    /// Venue id.
+    #[schema(example = "lisbon-tides")]
+    venue: &'a str,
+    /// Product id at this venue. Choose one of its slots.
+    #[schema(example = "general")]
+    product: &'a str,
+}
+
+/// A ticket type of a bundle.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = PricedBundleUnit)]
+pub(crate) struct BundleUnit<'a> {
+    /// Unit id within the bundle.
+    #[schema(example = "adult")]
+    id: &'a str,
+    price: Money<'a>,
+    /// The unit's id at each of the bundle's `venues`, in their order.
+    #[schema(example = json!(["adult", "adult"]))]
+    legs: &'a [String],
+}
+
+impl<'a> Bundle<'a> {
+    fn new(bundle: &'a BundleDefinition, localizer: &mut Localizer) -> Self {
+        let venues = bundle
+            .legs
+            .iter()
+            .map(|(venue, product)| BundleVenue { venue, product });
+        let units = bundle.units.iter().map(|unit| BundleUnit {
+            id: &unit.slug,
+            price: Money::new(unit.price, &bundle.currency),
+            legs: &unit.units,
+        });
+        Self {
+            id: &bundle.slug,
+            name: localizer.name(&bundle.language, &bundle.name, &bundle.texts),
+            venues: venues.collect(),
+            units: units.collect(),
+            can_be_ordered: bundle.can_be_sold(),
+        }
+    }
+}
+
+/// List bundles.
+///
+/// Names are in the caller's language if the catalogue has it.
+#[utoipa::path(
+    get, path = "/v1/bundles", tag = "orders",
+    params(
+        ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
+    ),
+    responses(
+        (status = 200, body = BundleList, headers(
+            ("Content-Language" = String, description = "Languages of the names that have translations, separated by commas"),
+        )),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
+    let [] = call.parameters([])?;
+    let state = &call.state;
+    let found = state
+        .bundles
+        .all(&*state.backend, &state.catalogue, call.deadline)
+        .await;
+    if !found.is_complete && found.bundles.is_empty() {
+        return Err(unavailable(
+            "No museum's catalogue can be read now. Try again in a second.",
+        ));
+    }
+    let mut localizer = Localizer::of(&call.headers);
+    let bundles = found
+        .bundles
+        .values()
+        .flatten()
+        .map(|found| Bundle::new(&found.definition, &mut localizer));
+    let list = BundleList {
+        bundles: bundles.collect(),
+    };
+    Ok(localizer.add_headers(no_store(json(StatusCode::OK, &list))))
+}

@@ -1,0 +1,416 @@
+//! Products: the full products of one venue, and a searchable list over all venues. Responses are usually at most a
+//! second old; see `catalogue_cache`.
+
+mod price_rule;
+
+use std::ops::ControlFlow;
+
+use axum::response::Response;
+use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition, VenueDefinition};
+use rotunda_booking::time::ServiceDay;
+use rotunda_front::call::{Call, PathParams, json_with_etag, json_with_weak_etag};
+use rotunda_front::idempotency::Fingerprint;
+use rotunda_front::language::Localizer;
+use rotunda_front::paging;
+use rotunda_front::problem::{Problem, ProblemBody};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use self::price_rule::PriceRule;
+use super::search::{self, SearchRequest, price_from};
+use super::venues::{as_of, venue_catalogue};
+use crate::views::{AsOf, Money};
+
+/// One page of products.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ProductPage {
+    /// The products on this page.
+    data: Vec<ProductEntry>,
+    /// Cursor of the next page, for the parameter `cursor`; empty on the last page.
+    next_cursor: String,
+    /// Whether there are more pages.
+    has_more: bool,
+}
+
+/// A product in a list. `GET /v1/venues/{venue}/products` returns all its details.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ProductEntry {
+    /// Venue id.
+    #[schema(example = "lisbon-tides")]
+    venue: String,
+    /// Product id.
+    #[schema(example = "general")]
+    id: String,
+    /// Name, in the chosen language.
+    name: String,
+    /// Language of name and description, as a BCP 47 tag; missing if the catalogue does not say.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "pt")]
+    language: Option<String>,
+    /// Description, in the chosen language.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    description: Option<String>,
+    /// Name of the venue, in the chosen language.
+    venue_name: String,
+    /// City of the venue, in the language of `venue_name`.
+    city: String,
+    /// `timed`, `guided`, `group` or `day`.
+    kind: &'static str,
+    /// Lowest price for a visitor who comes alone and has no membership or other claim, before price rules.
+    price_from: Money<'static>,
+    /// Whether the product has price rules, so that a slot may cost more or less. Missing if it has none.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    price_varies: bool,
+    /// When the sale starts; missing if it has no start date.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    on_sale: Option<String>,
+    /// Last service day for which slots are planned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    planned_through: Option<String>,
+}
+
+/// The products of a venue.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct Products<'a> {
+    /// Venue id.
+    venue: &'a str,
+    /// The products, in the order of the catalogue.
+    products: Vec<Product<'a>>,
+    as_of: AsOf,
+}
+
+/// A product.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct Product<'a> {
+    /// Product id.
+    id: &'a str,
+    /// Name, in the chosen language.
+    name: &'a str,
+    /// Language of name and description, as a BCP 47 tag; missing if the catalogue does not say.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    language: Option<&'a str>,
+    /// Description, in the chosen language.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    description: Option<&'a str>,
+    /// `timed`, `guided`, `group` or `day`.
+    kind: &'static str,
+    /// Minutes from the start of one slot to the next; missing for day passes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    slot_minutes: Option<u32>,
+    /// Minutes that a visit takes; missing for day passes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    visit_minutes: Option<u32>,
+    /// Places per slot; for day passes, per day.
+    capacity: u32,
+    /// When the sale starts; missing if it has no start date.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    on_sale: Option<String>,
+    /// Number of service days that can be booked ahead, today included.
+    book_ahead_days: u32,
+    /// Duration of a hold in minutes.
+    hold_minutes: u32,
+    /// Minimum number of units in one booking.
+    min_units_per_booking: u32,
+    /// Maximum number of units in one booking.
+    max_units_per_booking: u32,
+    /// Last service day for which slots are planned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    planned_through: Option<String>,
+    /// The ticket types.
+    units: Vec<Unit<'a>>,
+    /// Tax included in the prices, in hundredths of a percent; missing if the venue's rate applies.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tax_basis_points: Option<u32>,
+    /// Rules that change the units' prices; missing if there are none. All that match a slot add up. Availability has
+    /// the resulting prices.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    price_rules: Vec<PriceRule<'a>>,
+}
+
+/// A unit: a ticket type of a product.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct Unit<'a> {
+    /// Unit id.
+    id: &'a str,
+    /// Name, if the catalogue has one. Otherwise shops show their own name for the `type`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<&'a str>,
+    /// Language of name and description, as a BCP 47 tag.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    language: Option<&'a str>,
+    /// Description, in the chosen language.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    description: Option<&'a str>,
+    /// Unit type as resellers use it, for example `ADULT`.
+    #[serde(rename = "type")]
+    kind: &'a str,
+    price: Money<'static>,
+    /// Price rules do not lower the price below this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    min_price: Option<Money<'static>>,
+    /// Price rules do not raise the price above this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_price: Option<Money<'static>>,
+    /// Number of people that one unit admits. Each of them gets a ticket.
+    pax: u32,
+    /// Minimum age in years.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    min_age: Option<u32>,
+    /// Maximum age in years.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_age: Option<u32>,
+    /// Ids of units of which at least one must be booked for the same slot.
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    accompanied_by: &'a [String],
+    /// Maximum quantity in one booking.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_quantity: Option<u32>,
+    /// What the visitor must have, such as a membership.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    requires: Option<&'a str>,
+    /// Whether the visitor must show an identity card.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    id_required: bool,
+}
+
+/// Search the products of all venues.
+///
+/// The list is sorted by venue and product id. With several filters, a product must match all of them. Texts are
+/// compared without regard to case and accents. They are returned in the caller's language if the catalogue has it.
+#[utoipa::path(
+    get, path = "/v1/products", tag = "catalogue",
+    params(
+        ("network" = Option<String>, Query, description = "Only products of this network"),
+        ("q" = Option<String>, Query, description = "Only products that have all these words in their id, name or description, or in the name of the venue, in any language"),
+        ("city" = Option<String>, Query, description = "Only products in this city, in any language"),
+        ("open_on" = Option<String>, Query, description = "Only products that are sold for this service day, for example `2027-01-15`: their slots are planned, and their sale begins before the day is over"),
+        ("price_min" = Option<i64>, Query, description = "Only products with at least this `price_from`, in minor units"),
+        ("price_max" = Option<i64>, Query, description = "Only products with at most this `price_from`, in minor units"),
+        ("currency" = Option<String>, Query, description = "Only products sold in this currency. Required with a price if the selected venues use several currencies"),
+        ("limit" = Option<u32>, Query, minimum = 1, maximum = 200, description = "Largest number of entries on the page, 1 to 200; default 50"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+        ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
+    ),
+    responses(
+        (status = 200, body = ProductPage, headers(
+            ("Content-Language" = String, description = "Languages of the texts, separated by commas"),
+        )),
+        (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
+    let SearchRequest { search, limit, after } = SearchRequest::of(&call).await?;
+    // The cursor has the form `venue/product`. Ids contain no slash.
+    let (after_venue, after_product) = after
+        .as_deref()
+        .map_or(("", ""), |after| after.split_once('/').unwrap_or((after, "")));
+    let mut venues = search.venues(&call)?;
+    venues.retain(|venue| venue.slug.as_str() >= after_venue);
+    let mut localizer = Localizer::of(&call.headers);
+    let mut tag = Fingerprint::of("all products");
+    let mut data: Vec<ProductEntry> = Vec::new();
+    let mut next_cursor = String::new();
+    search::visit_catalogues(&call, &venues, |catalogue| {
+        let venue = &catalogue.definition;
+        let mut positions = search.products(catalogue);
+        positions.sort_by_key(|&position| venue.products[position].slug.as_str());
+        for position in positions {
+            let product = &venue.products[position];
+            if venue.slug == after_venue && product.slug.as_str() <= after_product {
+                continue;
+            }
+            if data.len() == limit {
+                let last = data.last();
+                next_cursor = last
+                    .map(|entry| paging::encode_cursor(&format!("{}/{}", entry.venue, entry.id)))
+                    .unwrap_or_default();
+                return ControlFlow::Break(());
+            }
+            let planned = catalogue.planned_through.get(position).copied().flatten();
+            tag.text(&venue.slug).text(&product.slug).number(catalogue.revision);
+            tag.number(day_number(planned));
+            data.push(ProductEntry::new(venue, product, planned, &mut localizer));
+        }
+        ControlFlow::Continue(())
+    })
+    .await?;
+    tag.text(&next_cursor).number(localizer.chosen());
+    let page = ProductPage {
+        has_more: !next_cursor.is_empty(),
+        next_cursor,
+        data,
+    };
+    let response = json_with_etag(&call, format!("\"{:016x}\"", tag.hash64()), &page);
+    Ok(localizer.add_headers(response))
+}
+
+/// List the products of a venue, with units and prices.
+///
+/// Texts are in the caller's language if the catalogue has it.
+#[utoipa::path(
+    get, path = "/v1/venues/{venue}/products", tag = "catalogue",
+    params(
+        ("venue" = String, Path, description = "Venue id"),
+        ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
+    ),
+    responses(
+        (status = 200, body = Products, headers(
+            ("Content-Language" = String, description = "Languages of the texts, separated by commas"),
+        )),
+        (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn list_of_venue(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
+    call.parameters([])?;
+    let catalogue = venue_catalogue(&call, &slug).await?;
+    let definition = &catalogue.definition;
+    let planned = catalogue.planned_through.iter().copied().chain(std::iter::repeat(None));
+    let products = definition.products.iter().zip(planned);
+    let mut localizer = Localizer::of(&call.headers);
+    let body = Products {
+        venue: &definition.slug,
+        products: products
+            .map(|(product, planned)| Product::new(definition, product, planned, &mut localizer))
+            .collect(),
+        as_of: as_of(&catalogue),
+    };
+    let tag = products_tag(catalogue.revision, &catalogue.planned_through, localizer.chosen());
+    let response = json_with_weak_etag(&call, &tag, &body);
+    Ok(localizer.add_headers(response))
+}
+
+/// An entity tag that covers everything in the response except `as_of`. The last planned day of a product is included,
+/// because it can change while the revision of the catalogue stays the same.
+fn products_tag(revision: u64, planned: &[Option<ServiceDay>], chosen: u64) -> String {
+    let mut tag = Fingerprint::of("products");
+    tag.number(revision).number(chosen);
+    for day in planned {
+        tag.number(day_number(*day));
+    }
+    format!("\"{:016x}\"", tag.hash64())
+}
+
+/// A number that differs for every day and for `None`.
+fn day_number(day: Option<ServiceDay>) -> u64 {
+    day.map_or(0, |day| 1 << 32 | u64::from(day.0 as u32))
+}
+
+impl ProductEntry {
+    fn new(
+        venue: &VenueDefinition,
+        product: &ProductDefinition,
+        planned: Option<ServiceDay>,
+        localizer: &mut Localizer,
+    ) -> Self {
+        let texts = localizer.texts(&venue.language, &product.name, &product.texts);
+        Self {
+            venue: venue.slug.clone(),
+            id: product.slug.clone(),
+            name: texts.name.to_owned(),
+            language: texts.language.map(str::to_owned),
+            description: texts.description.map(str::to_owned),
+            venue_name: localizer.name(&venue.language, &venue.name, &venue.texts).to_owned(),
+            city: localizer.city(venue).to_owned(),
+            kind: product.kind.as_str(),
+            price_from: Money::owned(price_from(product), &venue.currency),
+            price_varies: !product.pricing.rules.is_empty(),
+            on_sale: product.on_sale.map(|at| at.to_rfc3339(0)),
+            planned_through: planned.map(|day| day.to_string()),
+        }
+    }
+}
+
+impl<'a> Product<'a> {
+    fn new(
+        venue: &'a VenueDefinition,
+        product: &'a ProductDefinition,
+        planned: Option<ServiceDay>,
+        localizer: &mut Localizer,
+    ) -> Self {
+        let texts = localizer.texts(&venue.language, &product.name, &product.texts);
+        Self {
+            id: &product.slug,
+            name: texts.name,
+            language: texts.language,
+            description: texts.description,
+            kind: product.kind.as_str(),
+            slot_minutes: Some(product.slot_minutes).filter(|&minutes| minutes > 0),
+            visit_minutes: Some(product.visit_minutes).filter(|&minutes| minutes > 0),
+            capacity: product.capacity,
+            on_sale: product.on_sale.map(|at| at.to_rfc3339(0)),
+            book_ahead_days: product.book_ahead_days,
+            hold_minutes: product.hold_minutes,
+            min_units_per_booking: product.min_units_per_booking,
+            max_units_per_booking: product.max_units_per_booking,
+            planned_through: planned.map(|day| day.to_string()),
+            units: product
+                .units
+                .iter()
+                .map(|unit| Unit::new(venue, product, unit, localizer))
+                .collect(),
+            tax_basis_points: product.pricing.tax_basis_points,
+            price_rules: product
+                .pricing
+                .rules
+                .iter()
+                .map(|rule| PriceRule::new(venue, rule, localizer))
+                .collect(),
+        }
+    }
+}
+
+impl<'a> Unit<'a> {
+    fn new(
+        venue: &'a VenueDefinition,
+        product: &ProductDefinition,
+        unit: &'a UnitDefinition,
+        localizer: &mut Localizer,
+    ) -> Self {
+        let limits = product.pricing.limits_of(&unit.slug);
+        let money = |amount| Money::owned(amount, &venue.currency);
+        // A unit without a name of its own may have a translated name.
+        let has_no_texts = unit.name.is_none() && unit.texts.is_empty();
+        let name = unit.name.as_deref().unwrap_or_default();
+        let texts = (!has_no_texts).then(|| localizer.texts(&venue.language, name, &unit.texts));
+        Self {
+            id: &unit.slug,
+            name: texts.map(|texts| texts.name).filter(|name| !name.is_empty()),
+            language: texts.and_then(|texts| texts.language),
+            description: texts.and_then(|texts| texts.description),
+            kind: &unit.kind,
+            price: money(unit.price),
+            min_price: limits.and_then(|limits| limits.min_price).map(money),
+            max_price: limits.and_then(|limits| limits.max_price).map(money),
+            pax: unit.pax,
+            min_age: unit.min_age,
+            max_age: unit.max_age,
+            accompanied_by: &unit.accompanied_by,
+            max_quantity: unit.max_quantity,
+            requires: unit.requires.as_deref(),
+            id_required: unit.id_required,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn products_etag_changes_with_planned_days_revision_and_language() {
+        let (monday, tuesday) = (Some(ServiceDay(20_000)), Some(ServiceDay(20_001)));
+        let tags = [
+            products_tag(1, &[tuesday, None], 1),
+            products_tag(1, &[tuesday, monday], 1),
+            products_tag(1, &[tuesday, tuesday], 1),
+            products_tag(1, &[tuesday, tuesday], 2),
+            products_tag(2, &[tuesday, tuesday], 1),
+        ];
+        let different: std::collections::BTreeSet<&String> = tags.iter().collect();
+        assert_eq!(different.len(), tags.len(), "{tags:?}");
+    }
+}

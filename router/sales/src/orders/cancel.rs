@@ -1,0 +1,198 @@
+//! Cancels an order that has its tickets: all of its lines, or some.
+
+use std::collections::BTreeMap;
+
+use axum::body::Bytes;
+use axum::response::Response;
+use http::StatusCode;
+use rotunda_booking::command::Command;
+use rotunda_booking::goods;
+use rotunda_booking::orders::{Cancellation, CancellationState, Instruction, OrderView, Report};
+use rotunda_booking::outcome::{BookingStatus, BookingView, Refusal};
+use rotunda_front::body;
+use rotunda_front::call::{Call, PathParams};
+use rotunda_front::idempotency::{Fingerprint, Key};
+use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_payments::worker::Reads;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::view::Order;
+use super::{apply, cluster_problem, find, read, read_bookings, report, respond, respond_later};
+use crate::bookings::{Payment, payment_of};
+
+/// What to cancel. Without a body the whole order is cancelled.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CancelOrder {
+    /// Numbers of the lines to cancel, from 0, over all museums of the order, and from 64 for `goods`. Default: all
+    /// lines and goods.
+    #[schema(example = json!([0]), min_items = 1)]
+    lines: Option<Vec<u16>>,
+    /// For an order that was paid at a counter: how staff hand out the refund. Default: as it was paid or last refunded.
+    payment: Option<Payment>,
+}
+
+/// Cancel an order that has its tickets, or some of its lines.
+///
+/// Each museum cancels its places under the rules for bookings. The money goes back to where it came from: `refunds`,
+/// `gift_cards` and `counter_payment` of the response say how much. If a museum refuses, the response names its reason; other museums may have cancelled.
+/// With status 202 a museum still has to cancel: send the request again after `Retry-After`, with the same key.
+#[utoipa::path(
+    post, path = "/v1/orders/{order}/cancel", tag = "orders", request_body(content = Option<CancelOrder>),
+    params(
+        ("order" = String, Path, description = "Order id"),
+        ("Idempotency-Key" = String, Header, description = "A new UUID for each request, and the same one for its retries"),
+    ),
+    responses(
+        (status = 200, body = Order),
+        (status = 202, body = Order, description = "A museum still has to cancel its places"),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn cancel(
+    call: Call,
+    PathParams(order): PathParams<String>,
+    bytes: Bytes,
+) -> Result<Response, Problem> {
+    let key = Key::required(&call.headers, &call.caller)?;
+    let CancelOrder { lines, payment } = body::read_optional(&call.headers, &bytes)?;
+    let found = find(&call, &order, None).await?;
+    let legs = selected_legs(&found, lines.as_deref())?;
+    let count = legs.len();
+    let mut fingerprint = Fingerprint::of("cancel_order");
+    fingerprint.text(&found.id.to_string());
+    for line in lines.iter().flatten() {
+        fingerprint.number(u64::from(*line));
+    }
+    if let Some(payment) = payment {
+        let payment = payment_of(&call, payment, &mut fingerprint)?;
+        let command = Command {
+            key: Some(key.command(&call.caller, "refund_order", found.id.venue)),
+            fingerprint: fingerprint.clone().hash64(),
+            ..report(&call, found.id, Report::RefundAtCounter(payment))
+        };
+        apply(&call, &command, "/v1/orders/{order}/cancel").await?;
+    }
+    let command = Command {
+        key: Some(key.command(&call.caller, "cancel_order", found.id.venue)),
+        fingerprint: fingerprint.hash64(),
+        ..report(&call, found.id, Report::CancellationRequested { legs })
+    };
+    // A retry gets the stored answer, in which the cancellations of this request are still the last ones.
+    let stored = apply(&call, &command, "/v1/orders/{order}/cancel").await?;
+    let known = stored.order.state.cancellations.len();
+    let own = known.saturating_sub(count)..known;
+    let current = read(&call, found.id).await?;
+    let driven = call
+        .state
+        .worker
+        .drive(current, Reads::Later)
+        .await
+        .map_err(cluster_problem)?;
+    let cancellations = &driven.order.order.state.cancellations;
+    let own_cancellations = cancellations.get(own.clone()).unwrap_or_default();
+    let has = |state| own_cancellations.iter().any(|known| known.state == state);
+    if has(CancellationState::Requested) {
+        return respond_later(&call, &driven.order).await;
+    }
+    if !has(CancellationState::Void) {
+        return respond(&call, StatusCode::OK, &driven.order).await;
+    }
+    let bookings = read_bookings(&call, &driven.order).await?;
+    let mut refused = (own.start..).zip(own_cancellations).filter(|(_, cancellation)| {
+        let booking = bookings.get(usize::from(cancellation.leg));
+        cancellation.state == CancellationState::Void
+            && !booking.is_some_and(|sold| was_cancelled(&sold.booking, cancellation))
+    });
+    if let Some((index, _)) = refused.next() {
+        let mut refusals = driven.refusals.into_iter();
+        let refusal = refusals.find(|(step, _)| *step == Instruction::CancelLeg(index as u16));
+        let refusal = refusal.map(|(_, refusal)| (index, refusal));
+        return Err(refused_cancellation(&driven.order, refusal, lines.as_deref()));
+    }
+    // At one museum the places may have been cancelled before. The request still succeeds if another museum has
+    // cancelled its places now.
+    if has(CancellationState::Done) {
+        return respond(&call, StatusCode::OK, &driven.order).await;
+    }
+    Err(Problem::new(
+        Code::AlreadyCancelled,
+        "All these places were cancelled before.",
+    ))
+}
+
+/// Whether the museum had cancelled the lines of a cancellation before.
+fn was_cancelled(booking: &BookingView, cancellation: &Cancellation) -> bool {
+    let is_cancelled = |line: &u16| match goods::index_of(*line) {
+        Some(index) => booking.goods.get(index).is_some_and(|good| good.cancelled),
+        None => booking.lines.get(usize::from(*line)).is_some_and(|line| line.cancelled),
+    };
+    booking.status == BookingStatus::Cancelled
+        || !cancellation.lines.is_empty() && cancellation.lines.iter().all(is_cancelled)
+}
+
+/// The error with a museum's reason to refuse, and with pointers to the lines in the request. Reasons are not stored:
+/// `refusal` is `None` in a retry, or if another worker sent the cancellation to the museum. Then the error says only
+/// that a museum has refused.
+fn refused_cancellation(order: &OrderView, refusal: Option<(usize, Refusal)>, lines: Option<&[u16]>) -> Problem {
+    let Some((cancellation, refusal)) = refusal else {
+        let detail = "A museum has refused to cancel its places, for example because a visitor was admitted or the visit \
+                      has begun. Read the order: it shows what was cancelled.";
+        return Problem::new(Code::OrderState, detail);
+    };
+    let leg = order.order.state.cancellations[cancellation].leg;
+    let earlier = order.order.legs.iter().take(usize::from(leg));
+    let first: u16 = earlier.map(|leg| leg.lines).sum();
+    Problem::from_refusal(refusal, |line| {
+        let named = lines.and_then(|lines| lines.iter().position(|named| *named == first + line));
+        named.map_or_else(|| "{order}".to_owned(), |at| format!("/lines/{at}"))
+    })
+}
+
+/// The legs that have the lines of a cancellation, with the lines' numbers in each leg. No numbers mean the whole leg.
+fn selected_legs(order: &OrderView, lines: Option<&[u16]>) -> Result<Vec<(u16, Vec<u16>)>, Problem> {
+    let legs = &order.order.legs;
+    let Some(lines) = lines else {
+        return Ok((0..legs.len() as u16).map(|leg| (leg, Vec::new())).collect());
+    };
+    if lines.is_empty() {
+        let detail = "list at least one line, or omit `lines` to cancel the whole order";
+        return Err(body::invalid_field("/lines", detail));
+    }
+    let count: usize = legs.iter().map(|leg| usize::from(leg.lines)).sum();
+    let count = count + order.goods.len();
+    if lines.len() > count {
+        return Err(body::invalid_field(
+            "/lines",
+            format!("the order has only {count} lines"),
+        ));
+    }
+    let mut selected: BTreeMap<u16, Vec<u16>> = BTreeMap::new();
+    for (n, line) in lines.iter().enumerate() {
+        if lines[..n].contains(line) {
+            return Err(body::invalid_field(format!("/lines/{n}"), "this line occurs twice"));
+        }
+        // Goods belong to the first leg, and have the same numbers there.
+        if goods::index_of(*line).is_some_and(|index| index < order.goods.len()) {
+            selected.entry(0).or_default().push(*line);
+            continue;
+        }
+        let mut first = 0;
+        let leg = (0_u16..).zip(legs).find(|(_, leg)| {
+            let is_here = *line < first + leg.lines;
+            if !is_here {
+                first += leg.lines;
+            }
+            is_here
+        });
+        let Some((leg, _)) = leg else {
+            return Err(body::invalid_field(
+                format!("/lines/{n}"),
+                "the order has no such line; lines count from 0",
+            ));
+        };
+        selected.entry(leg).or_default().push(line - first);
+    }
+    Ok(selected.into_iter().collect())
+}

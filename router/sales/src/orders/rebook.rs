@@ -1,0 +1,283 @@
+//! Exchanges the places of an order at one museum for others there. If the new places cost more, the buyer pays the
+//! difference first.
+
+use axum::body::Bytes;
+use axum::response::Response;
+use http::StatusCode;
+use rotunda_booking::command::{Command, LineRequest, Operation};
+use rotunda_booking::ids::{BookingId, SlotRef};
+use rotunda_booking::orders::{
+    ExchangeState, Instruction, LegQuote, LegReplyView, LegStep, LegView, OrderCommand, OrderStatus, OrderView, Report,
+};
+use rotunda_booking::outcome::{Outcome, RefusalCode};
+use rotunda_booking::query::{Answer, Query};
+use rotunda_front::body;
+use rotunda_front::call::{Call, PathParams, json, no_store, unexpected_outcome};
+use rotunda_front::idempotency::{Fingerprint, Key};
+use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_payments::worker::Reads;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::view::Order;
+use super::{apply, cluster_problem, find, read, report, respond, respond_later, unknown_order};
+use crate::bookings::{HoldLine, fingerprint_line, line_field, line_requests, too_many_held_places};
+use crate::views::Money;
+
+/// The new places at one museum: exactly one of `slot` and `lines`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RebookOrder {
+    /// Venue id of the museum. Default: the only one of the order.
+    #[schema(example = "lisbon-tides")]
+    venue: Option<String>,
+    /// Move all places at this museum to this slot. The tickets of a bundle keep their price.
+    #[schema(example = "general@2027-01-15T11:00+00:00")]
+    slot: Option<String>,
+    /// Replace all places at this museum by these. Not for bundles.
+    #[schema(min_items = 1)]
+    lines: Option<Vec<HoldLine>>,
+    /// Only check the exchange, and return its difference in price. Changes nothing, and needs no `Idempotency-Key`.
+    #[serde(default)]
+    dry_run: bool,
+}
+
+/// The result of a dry run.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ExchangeQuote<'a> {
+    /// What the buyer would have to pay; negative if money would be refunded.
+    difference: Money<'a>,
+}
+
+/// The order or, with `dry_run`, the difference in price.
+#[derive(Debug, Serialize, ToSchema)]
+#[serde(untagged)]
+pub(crate) enum RebookedOrder<'a> {
+    #[expect(dead_code, reason = "it documents the response that `respond` writes")]
+    Order(Box<Order<'a>>),
+    Quote(ExchangeQuote<'a>),
+}
+
+/// Exchange the places of an order at one museum for others there.
+///
+/// The exchange succeeds completely or changes nothing. If the new places cost less, the difference is refunded. If
+/// they cost more, the old tickets stay valid for now, and `exchange` of the response says what is due: begin a payment
+/// as for a new order, and confirm the order afterwards. With status 202 the museum has not answered yet: send the
+/// request again after `Retry-After`, with the same key.
+#[utoipa::path(
+    post, path = "/v1/orders/{order}/rebook", tag = "orders", request_body = RebookOrder,
+    params(
+        ("order" = String, Path, description = "Order id"),
+        ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries. Required except with `dry_run`"),
+    ),
+    responses(
+        (status = 200, body = RebookedOrder),
+        (status = 202, body = Order, description = "The museum still has to exchange the places"),
+        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
+    ),
+)]
+pub(crate) async fn rebook(
+    call: Call,
+    PathParams(order): PathParams<String>,
+    bytes: Bytes,
+) -> Result<Response, Problem> {
+    let request: RebookOrder = body::read(&call.headers, &bytes)?;
+    let key = (!request.dry_run).then(|| Key::required(&call.headers, &call.caller));
+    let key = key.transpose()?;
+    let found = find(&call, &order, None).await?;
+    let (leg, booking) = leg_at(&call, &found, request.venue.as_deref())?;
+    let mut fingerprint = Fingerprint::of("rebook_order");
+    fingerprint.text(&found.id.to_string()).number(u64::from(leg));
+    let by_slot = request.slot.is_some();
+    let lines = match (request.slot, request.lines) {
+        (Some(slot), None) => {
+            let slot = slot.parse::<SlotRef>();
+            let slot = slot.map_err(|error| body::invalid_field("/slot", error.to_string()))?;
+            // Not the resulting lines: a retry after the exchange would give others.
+            fingerprint.text("slot").text(&slot.to_text());
+            lines_moved_to(&call, booking, &slot).await?
+        }
+        (None, Some(_)) if found.order.bundle.is_some() => {
+            let detail = "the tickets of a bundle can only be moved to other slots; send `slot` instead";
+            return Err(body::invalid_field("/lines", detail));
+        }
+        (None, Some(wanted)) => {
+            let lines = line_requests(&call, wanted)?;
+            fingerprint.text("lines").number(lines.len() as u64);
+            lines.iter().for_each(|line| fingerprint_line(&mut fingerprint, line));
+            lines
+        }
+        _ => {
+            return Err(Problem::new(Code::InvalidBody, "Send either `slot` or `lines`.")
+                .issue("", "exactly one of `slot` and `lines`"));
+        }
+    };
+    if !found.goods.is_empty() {
+        let others = (0_u16..).zip(&found.order.legs).filter(|(other, _)| *other != leg);
+        let others: usize = others.map(|(_, other)| usize::from(other.lines)).sum();
+        super::request::must_leave_numbers_for_goods(others + lines.len())?;
+    }
+    let Some(key) = key else {
+        return quote(&call, &found, booking, lines, by_slot).await;
+    };
+    let command_key = key.command(&call.caller, "rebook_order", found.id.venue);
+    let unpaid_holds = &call.state.unpaid_holds;
+    let places = lines.iter().map(|line| u64::from(line.quantity)).sum();
+    unpaid_holds
+        .add(&call.caller, command_key, places)
+        .map_err(|too_many| too_many_held_places(&call, &too_many))?;
+    let command = Command {
+        key: Some(command_key),
+        fingerprint: fingerprint.hash64(),
+        ..report(&call, found.id, Report::ExchangeRequested { leg, lines })
+    };
+    // A retry gets the stored answer, in which the exchange of this request is still the last one.
+    let stored = apply(&call, &command, "/v1/orders/{order}/rebook").await;
+    let stored = stored.inspect_err(|_| unpaid_holds.remove_refused(command_key))?;
+    let index = stored.order.state.exchanges.len().saturating_sub(1);
+    let current = read(&call, found.id).await?;
+    let worker = &call.state.worker;
+    let driven = worker.drive(current, Reads::Later).await.map_err(cluster_problem)?;
+    match driven
+        .order
+        .order
+        .state
+        .exchanges
+        .get(index)
+        .map(|exchange| exchange.state)
+    {
+        Some(ExchangeState::Requested) => respond_later(&call, &driven.order).await,
+        Some(ExchangeState::Unpaid) => {
+            // Without the hold, the places could be sold out when the buyer has paid; the money would be returned.
+            let held = worker.hold_for_exchange(driven.order).await.map_err(cluster_problem)?;
+            let record = &held.order.exchanges[index];
+            match record.held {
+                Some(booking) => {
+                    let time_to_pay = record.expires_at.0.saturating_sub(held.time.0);
+                    unpaid_holds.set_hold(command_key, booking, Some(time_to_pay));
+                }
+                None => unpaid_holds.remove_refused(command_key),
+            }
+            respond(&call, StatusCode::OK, &held).await
+        }
+        Some(ExchangeState::Done) => {
+            unpaid_holds.remove_refused(command_key);
+            respond(&call, StatusCode::OK, &driven.order).await
+        }
+        Some(ExchangeState::Void) | None => {
+            unpaid_holds.remove_refused(command_key);
+            let mut refusals = driven.refusals.into_iter();
+            let refusal = refusals.find(|(step, _)| *step == Instruction::ExchangeLeg(index as u16));
+            Err(match refusal {
+                Some((_, refusal)) => {
+                    let code = refusal.code;
+                    Problem::from_refusal(refusal, |line| pointer(code, line, by_slot))
+                }
+                // Reasons are not stored, so a retry gets none.
+                None => Problem::new(
+                    Code::OrderState,
+                    "The museum has refused this exchange, or it was not paid in time. The old tickets are valid. To try \
+                     again, send the request with a new Idempotency-Key.",
+                ),
+            })
+        }
+    }
+}
+
+/// Responds to a dry run. The museum's shard applies it as a command, so that the rules of a real exchange decide.
+async fn quote(
+    call: &Call,
+    order: &OrderView,
+    booking: BookingId,
+    lines: Vec<LineRequest>,
+    by_slot: bool,
+) -> Result<Response, Problem> {
+    let record = &order.order;
+    if record.state.status != OrderStatus::Done {
+        let detail = "The order has no tickets; only tickets can be exchanged.";
+        return Err(Problem::new(Code::NotConfirmed, detail));
+    }
+    let mut holds = record.exchanges.iter().filter_map(|exchange| exchange.held);
+    let leg = record.legs.iter().position(|leg| leg.booking == Some(booking));
+    let step = LegStep::Quote(LegQuote {
+        discounted: record.discounted_lines(leg.unwrap_or_default() as u16, &lines),
+        lines,
+        keeps_prices: record.bundle.is_some(),
+        held: holds.rfind(|held| held.venue == booking.venue),
+    });
+    let command = Command {
+        key: None,
+        fingerprint: 0,
+        venue: booking.venue,
+        actor: None,
+        operation: Operation::Order(Box::new(OrderCommand::Leg { booking, step })),
+    };
+    // Without the check of the token's venues: a caller who may change the order may change all its bookings.
+    let submitted = call.state.backend.submit(&command, call.deadline).await;
+    match submitted.map_err(|error| call.query_problem(error))?.reply.outcome {
+        Outcome::Refused(refusal) => {
+            let code = refusal.code;
+            Err(Problem::from_refusal(refusal, |line| pointer(code, line, by_slot)))
+        }
+        Outcome::Leg(leg) => match *leg {
+            LegView {
+                reply: Some(LegReplyView::Quoted(difference)),
+                ..
+            } => {
+                let difference = Money::new(difference, &order.currency);
+                let body = RebookedOrder::Quote(ExchangeQuote { difference });
+                Ok(no_store(json(StatusCode::OK, &body)))
+            }
+            _ => Err(unexpected_outcome(&Outcome::Leg(leg))),
+        },
+        other => Err(unexpected_outcome(&other)),
+    }
+}
+
+fn pointer(code: RefusalCode, line: u16, by_slot: bool) -> String {
+    match code {
+        RefusalCode::AlreadyAdmitted => "{order}".to_owned(),
+        _ if by_slot => "/slot".to_owned(),
+        code => format!("/lines/{line}{}", line_field(code)),
+    }
+}
+
+/// The leg at a museum, with its booking.
+fn leg_at(call: &Call, order: &OrderView, venue: Option<&str>) -> Result<(u16, BookingId), Problem> {
+    let mut legs = (0_u16..).zip(&order.order.legs);
+    let found = match venue {
+        None if order.order.legs.len() > 1 => {
+            let detail = "the order has several museums; name the one whose places you exchange";
+            return Err(body::invalid_field("/venue", detail));
+        }
+        None => legs.next(),
+        Some(venue) => {
+            let number = call.shard_map()?.venue(venue).map(|venue| venue.number);
+            legs.find(|(_, leg)| Some(leg.venue) == number)
+        }
+    };
+    let (leg, record) = found.ok_or_else(|| body::invalid_field("/venue", "the order has no places at this museum"))?;
+    let booking = record.booking.ok_or_else(|| {
+        let detail = "The order has no tickets yet; only tickets can be exchanged.";
+        Problem::new(Code::NotConfirmed, detail)
+    })?;
+    Ok((leg, booking))
+}
+
+/// The booking's lines, all moved to `slot`.
+async fn lines_moved_to(call: &Call, booking: BookingId, slot: &SlotRef) -> Result<Vec<LineRequest>, Problem> {
+    // Without the check of the token's venues: a caller who may change the order may see all its bookings.
+    let query = Query::Booking { booking };
+    let answered = call.state.backend.query(&query, None, call.deadline).await;
+    let Answer::Booking(view) = answered.map_err(|error| call.query_problem(error))?.answer else {
+        return Err(unknown_order("The museum does not know this order's booking."));
+    };
+    let lines = view.lines.into_iter().filter(|line| !line.cancelled);
+    let moved = lines.map(|line| LineRequest {
+        slot: slot.clone(),
+        unit: line.unit,
+        quantity: line.quantity,
+        claim: None,
+    });
+    Ok(moved.collect())
+}
