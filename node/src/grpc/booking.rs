@@ -270,17 +270,11 @@ fn route_command(
     meta: &Meta,
 ) -> Result<(Arc<Shard>, CommandIdentity), Rejection> {
     let shard = shards.routed(record.shard, record.epoch)?;
-    let (identity, needs) =
-        codec::check_command(&record.command).map_err(|error| Rejection::malformed(error.to_string()))?;
+    let identity = check_command(&record.command, |needs| meta.require_version(needs))?;
     if identity.venue == VenueNo::RESERVE {
         // Every shard has a reserve: places of no venue, which routers' probes book to test the shard. The codec has
         // checked that this command is a probe.
         return meta.require_version(PROBES).map(|()| (shard, identity));
-    }
-    match needs {
-        Rules::V1 => {}
-        Rules::V2 => meta.require_version(version::RULES_V2)?,
-        Rules::V3 => meta.require_version(version::ORDERS)?,
     }
     match meta.shard_of(identity.venue.0) {
         Some(owner) if owner == record.shard => Ok((shard, identity)),
@@ -288,6 +282,20 @@ fn route_command(
         // decides.
         _ => Err(Rejection::not_here()),
     }
+}
+
+/// Checks that a command decodes, and that the cluster's version supports every part of it.
+fn check_command(
+    command: &[u8],
+    require_version: impl FnOnce(u32) -> Result<(), Rejection>,
+) -> Result<CommandIdentity, Rejection> {
+    let (identity, needs) = codec::check_command(command).map_err(|error| Rejection::malformed(error.to_string()))?;
+    match needs {
+        Rules::V1 => {}
+        Rules::V2 => require_version(version::RULES_V2)?,
+        Rules::V3 => require_version(version::ORDERS)?,
+    }
+    Ok(identity)
 }
 
 /// Moves replies into one frame until it is full. The rest stays for the next frame.
@@ -314,9 +322,59 @@ fn pack(replies: &mut VecDeque<QueuedReply>) -> ReplyFrame {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use rotunda_booking::catalogue::VenueDefinition;
     use rotunda_protocol::frame::ReplyRecord;
+    use rotunda_protocol::rejection::RejectionKind;
 
     use super::*;
+
+    #[test]
+    fn an_old_operation_with_a_newer_part_is_refused_by_an_older_cluster() {
+        let mut venue = VenueDefinition {
+            slug: "lisbon-tides".to_owned(),
+            name: "Tides".to_owned(),
+            language: String::new(),
+            texts: Default::default(),
+            city: "Lisbon".to_owned(),
+            time_zone: "Europe/Lisbon".to_owned(),
+            currency: "EUR".to_owned(),
+            currency_digits: 2,
+            tax_basis_points: 600,
+            building_capacity: 900,
+            exits_scanned: None,
+            void_minutes: 15,
+            goods: Vec::new(),
+            seller: None,
+            storefront: Default::default(),
+            checkout: Default::default(),
+            opening: Vec::new(),
+            closed: Vec::new(),
+            products: Vec::new(),
+        };
+        let refusals = |venue: &VenueDefinition| {
+            let command = codec::encode_command(&Command {
+                key: None,
+                fingerprint: 0,
+                venue: VenueNo(1),
+                actor: None,
+                operation: Operation::ImportVenue(Box::new(venue.clone())),
+            });
+            [5, 6, 7].map(|cluster| {
+                let require = |needs| {
+                    (needs <= cluster)
+                        .then_some(())
+                        .ok_or_else(|| Rejection::not_yet("too old"))
+                };
+                check_command(&command, require).err().map(|rejection| rejection.kind)
+            })
+        };
+        let refused = Some(RejectionKind::NotYet);
+        assert_eq!(refusals(&venue), [None, None, None]);
+        venue.void_minutes = 20;
+        assert_eq!(refusals(&venue), [refused, None, None]);
+        venue.checkout.payment_required = true;
+        assert_eq!(refusals(&venue), [refused, refused, None]);
+    }
 
     #[test]
     fn large_replies_are_spread_over_frames_that_fit() {
