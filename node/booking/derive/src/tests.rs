@@ -1,5 +1,7 @@
 //! Tests of the derive's errors, and of the list of frozen layouts. `rotunda-booking` tests the generated code.
 
+#![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
+
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
@@ -142,6 +144,7 @@ fn derived_layouts_are_frozen() {
         gone.is_empty() && new.is_empty(),
         "The layouts differ from layouts.txt.\nGone: {gone:#?}\nNew: {new:#?}\nLogs, rows and older nodes depend on \
          the order and types of fields, and on the numbers and versions of variants: restore them. If you have only \
-         added or renamed something, run `UPDATE_GOLDEN=1 cargo test -p rotunda-booking-derive`."
+         added a type or a variant, or renamed something, run \
+         `UPDATE_GOLDEN=1 cargo test -p rotunda-booking-derive`."
     );
 }
