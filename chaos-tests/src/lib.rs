@@ -49,3 +49,4 @@ pub mod scenarios;
 pub mod traffic;
 pub mod visitor;
 pub mod wait;
+pub mod webhook_receiver;

@@ -2,8 +2,6 @@
 //!
 //! Refused addresses are not tested here, but with a fake resolver and connector in `router/relay/webhooks/tests`.
 
-mod receiver;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
@@ -15,10 +13,10 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::relay::{RelayAnswer, RelayCommand, RelayQuery, SubscriptionChange, SubscriptionId};
 use rotunda_chaos::visitor::Request;
 use rotunda_chaos::wait;
+use rotunda_chaos::webhook_receiver::{RESPONSE_BODY, Received, Receiver, State};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use self::receiver::{RESPONSE_BODY, Received, Receiver, State};
 use crate::support::{Museums, VENUES};
 
 const SETTINGS: &str = "webhook_allow = [\"127.0.0.0/8\"]\n";

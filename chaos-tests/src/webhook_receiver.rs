@@ -1,5 +1,5 @@
-//! A receiver of webhooks on loopback. It records each request, and responds as the test says. It shares no code with
-//! the relay's HTTP client.
+//! A receiver of webhooks on loopback, for the tests of relays and of upgrades. It records each request, and responds as
+//! the test says. It shares no code with the relay's HTTP client.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use rotunda_chaos::{ports, wait};
 use rotunda_tls::authority::{Authority, Holder};
 use rotunda_tls::files::Files;
 use rotunda_tls::https::{HttpsAcceptor, HttpsFiles};
@@ -19,38 +18,51 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+use crate::{ports, wait};
+
 /// The body of all responses, which must not be stored.
-pub(super) const RESPONSE_BODY: &str = "text of the receiver";
+pub const RESPONSE_BODY: &str = "text of the receiver";
 
 /// A request that has arrived.
 #[derive(Clone, Debug)]
-pub(super) struct Received {
+pub struct Received {
     /// The headers, with names in lower case.
-    pub(super) headers: BTreeMap<String, String>,
-    pub(super) body: String,
-    pub(super) state: State,
+    pub headers: BTreeMap<String, String>,
+    /// The body.
+    pub body: String,
+    /// What has become of the request.
+    pub state: State,
 }
 
+/// What has become of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum State {
+pub enum State {
     /// The relay waits for the response.
     Open,
     /// The connection ended without a response.
     Closed,
-    /// The receiver responded, at a time when `requests` requests had arrived.
-    Answered { status: u16, requests: usize },
+    /// The receiver responded.
+    Answered {
+        /// The status of the response.
+        status: u16,
+        /// The number of requests that had arrived by then.
+        requests: usize,
+    },
 }
 
 impl Received {
-    pub(super) fn id(&self) -> &str {
+    /// The header `webhook-id`.
+    pub fn id(&self) -> &str {
         &self.headers["webhook-id"]
     }
 
-    pub(super) fn json(&self) -> Value {
+    /// The body as JSON.
+    pub fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap()
     }
 
-    pub(super) fn is_accepted(&self) -> bool {
+    /// True if the response had a status of 2xx.
+    pub fn is_accepted(&self) -> bool {
         matches!(self.state, State::Answered { status: 200..300, .. })
     }
 }
@@ -63,7 +75,8 @@ struct Shared {
     tls: Option<HttpsAcceptor>,
 }
 
-pub(super) struct Receiver {
+/// A running receiver. Dropping it stops it.
+pub struct Receiver {
     address: SocketAddr,
     shared: Arc<Shared>,
     /// Stops the server, and its task.
@@ -72,12 +85,12 @@ pub(super) struct Receiver {
 
 impl Receiver {
     /// Starts a receiver that responds with 204.
-    pub(super) async fn start() -> Self {
+    pub async fn start() -> Self {
         Self::start_with(None).await
     }
 
     /// Starts a receiver with a certificate of a new CA in `folder`. Returns the CA's certificate file too.
-    pub(super) async fn start_https(folder: &Path) -> (Self, PathBuf) {
+    pub async fn start_https(folder: &Path) -> (Self, PathBuf) {
         let authority = Authority::create(folder, "museum").unwrap();
         let issued = authority.add(&Holder::Https("hooks".to_owned()), &["127.0.0.1".to_owned()], 1);
         let Files { ca, cert, key } = Files::within(&issued.unwrap());
@@ -100,23 +113,24 @@ impl Receiver {
         receiver
     }
 
-    pub(super) fn url(&self) -> String {
+    /// The URL for a subscription.
+    pub fn url(&self) -> String {
         let scheme = if self.shared.tls.is_some() { "https" } else { "http" };
         format!("{scheme}://{}/in?token=hush", self.address)
     }
 
     /// Responds with this status to all open and future requests. 429 requests a pause of an hour.
-    pub(super) fn respond(&self, status: u16) {
+    pub fn respond(&self, status: u16) {
         self.shared.status.send_replace(Some(status));
     }
 
     /// Leaves future requests open.
-    pub(super) fn fall_silent(&self) {
+    pub fn fall_silent(&self) {
         self.shared.status.send_replace(None);
     }
 
     /// Closes the listener and all connections.
-    pub(super) async fn kill(&mut self) {
+    pub async fn kill(&mut self) {
         let (stop, task) = self.running.take().unwrap();
         drop(stop);
         task.await.unwrap();
@@ -127,7 +141,8 @@ impl Receiver {
         }
     }
 
-    pub(super) async fn start_again(&mut self) {
+    /// Listens again after [`Receiver::kill`], at the same address.
+    pub async fn start_again(&mut self) {
         let listener = TcpListener::bind(self.address).await.unwrap();
         let (shared, stop) = (Arc::clone(&self.shared), CancellationToken::new());
         let guard = stop.clone().drop_guard();
@@ -143,12 +158,12 @@ impl Receiver {
     }
 
     /// All requests, in the order of their arrival.
-    pub(super) fn requests(&self) -> Vec<Received> {
+    pub fn requests(&self) -> Vec<Received> {
         self.shared.requests.lock().clone()
     }
 
     /// Waits until the requests fulfil a condition, and returns them.
-    pub(super) async fn until(&self, what: &str, condition: impl Fn(&[Received]) -> bool) -> Vec<Received> {
+    pub async fn until(&self, what: &str, condition: impl Fn(&[Received]) -> bool) -> Vec<Received> {
         wait::until(what, async || match self.requests() {
             requests if condition(&requests) => Ok(requests),
             requests => Err(format!(
@@ -161,7 +176,7 @@ impl Receiver {
     }
 
     /// Waits until all these events have been accepted, not counting the first `skipped` requests.
-    pub(super) async fn until_accepted(&self, ids: &BTreeSet<String>, skipped: usize) {
+    pub async fn until_accepted(&self, ids: &BTreeSet<String>, skipped: usize) {
         assert!(!ids.is_empty());
         wait::until("all events at the receiver", async || {
             let mut missing = ids.clone();
