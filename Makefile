@@ -191,7 +191,7 @@ mutants: setup ## checks that the simulator finds each seeded bug
 	@rm -rf '$(TARGET)/mutants' && mkdir -p '$(TARGET)/mutants' && mv -f '$(BIN)/rotunda-chaos' '$(TARGET)/mutants/'
 	@'$(TARGET)/mutants/rotunda-chaos' mutants $(MUTANTS_ARGS)
 
-old-programs: setup ## builds the programs of the first release for the tests of upgrades, and prints their folder
+old-programs: setup ## builds the programs of the earlier releases for the tests of upgrades, and prints their folders
 	@.ci/released
 	@$(CARGO) build $(FLAGS) --bins
 
