@@ -114,6 +114,13 @@ impl PaymentProvider {
         }
     }
 
+    /// Gives the provider further environment variables, such as those for a wrong clock.
+    #[must_use]
+    pub fn with_environment(mut self, variables: &[(String, String)]) -> Self {
+        self.spec.environment.extend_from_slice(variables);
+        self
+    }
+
     /// Flags for routers, for [`Builder::router_flags`](crate::cluster::Builder::router_flags).
     #[must_use]
     pub fn router_flags(&self) -> &str {

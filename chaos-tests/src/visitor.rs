@@ -89,6 +89,8 @@ pub struct Visitor {
     address: Option<String>,
     /// Token of a staff member.
     token: Option<String>,
+    /// Cookie of a staff member's session, as `NAME=VALUE`.
+    session: Option<String>,
 }
 
 impl Visitor {
@@ -100,6 +102,7 @@ impl Visitor {
             destination: Destination::Router(url.to_owned()),
             address: None,
             token: None,
+            session: None,
         }
     }
 
@@ -111,6 +114,7 @@ impl Visitor {
             destination: Destination::Balanced(balancer.clone()),
             address: None,
             token: None,
+            session: None,
         }
     }
 
@@ -119,6 +123,15 @@ impl Visitor {
     pub fn with_token(&self, token: impl Into<String>) -> Self {
         Visitor {
             token: Some(token.into()),
+            ..self.clone()
+        }
+    }
+
+    /// The same client as the browser of a staff member who has signed in. `cookie` is `NAME=VALUE`.
+    #[must_use]
+    pub fn with_session(&self, cookie: impl Into<String>) -> Self {
+        Visitor {
+            session: Some(cookie.into()),
             ..self.clone()
         }
     }
@@ -174,6 +187,9 @@ impl Visitor {
         }
         if let Some(token) = &self.token {
             builder = builder.bearer_auth(token);
+        }
+        if let Some(cookie) = &self.session {
+            builder = builder.header("cookie", cookie).header("rotunda-staff", "1");
         }
         if let Some(body) = &request.body {
             builder = builder.json(body);

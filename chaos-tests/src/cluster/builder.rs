@@ -36,6 +36,7 @@ pub struct Builder {
     nodes: u32,
     pub(super) shards: u64,
     router_flags: Vec<String>,
+    pub(super) router_environment: Vec<(String, String)>,
     node_flags: Vec<String>,
     node_flags_of: BTreeMap<u32, Vec<String>>,
     timing: &'static str,
@@ -71,6 +72,7 @@ impl Default for Builder {
             nodes: 3,
             shards: 8,
             router_flags: Vec::new(),
+            router_environment: Vec::new(),
             node_flags: Vec::new(),
             node_flags_of: BTreeMap::new(),
             timing: TIMING,
@@ -171,6 +173,13 @@ impl Builder {
     #[must_use]
     pub fn router_flags(mut self, flags: &str) -> Self {
         self.router_flags.extend(words(flags));
+        self
+    }
+
+    /// Additional environment variables for routers and relays, such as [`FaultControl::environment`].
+    #[must_use]
+    pub fn router_environment(mut self, variables: &[(String, String)]) -> Self {
+        self.router_environment.extend_from_slice(variables);
         self
     }
 
@@ -480,16 +489,18 @@ impl Builder {
             arguments.extend(["--contact-keys-file".to_owned(), file.display().to_string()]);
         }
         arguments.extend(self.router_flags.iter().cloned());
+        let mut environment = vec![
+            ("ROTUNDA_ADMIN_TOKEN".to_owned(), token.to_owned()),
+            // The limit is raised, because tests send the holds of many visitors from a few addresses. Older routers
+            // ignore this variable.
+            ("ROTUNDA_MAX_HELD_PER_ADDRESS".to_owned(), "1000000".to_owned()),
+        ];
+        environment.extend_from_slice(&self.router_environment);
         CommandSpec {
             name: "router".to_owned(),
             program: self.program("rotunda-router"),
             arguments,
-            environment: vec![
-                ("ROTUNDA_ADMIN_TOKEN".to_owned(), token.to_owned()),
-                // The limit is raised, because tests send the holds of many visitors from a few addresses. Older
-                // routers ignore this variable.
-                ("ROTUNDA_MAX_HELD_PER_ADDRESS".to_owned(), "1000000".to_owned()),
-            ],
+            environment,
             log: folder.join("router.log"),
         }
     }

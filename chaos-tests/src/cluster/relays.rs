@@ -58,7 +58,7 @@ impl Cluster {
         let process = Process::start(CommandSpec {
             program: binaries::path_in(&programs, "rotunda-relay").unwrap_or_else(|missing| panic!("{missing}")),
             arguments,
-            environment: Vec::new(),
+            environment: self.settings.router_environment.clone(),
             log: self.folder().join(format!("{name}.log")),
             name,
         });

@@ -84,6 +84,17 @@ impl Cluster {
         self.until_url_ready(url).await;
     }
 
+    /// Stops a relay with SIGTERM, starts it with the programs of this directory, and waits until it is ready.
+    ///
+    /// # Panics
+    /// If it does not become ready.
+    pub async fn restart_relay_from(&mut self, relay: usize, programs: &Path) {
+        self.terminate_relay(relay);
+        let process = &mut self.relays[relay].process;
+        process.replace_program(program(programs, "rotunda-relay"));
+        self.start_relay(relay).await;
+    }
+
     /// Waits until `/readyz` on the public port of a router reports that it is ready.
     ///
     /// # Panics

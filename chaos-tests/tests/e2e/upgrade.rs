@@ -2,7 +2,7 @@
 //! two routers without retries. Also raises the cluster version, which determines the formats that the nodes write,
 //! while both releases run.
 //!
-//! `.ci/released` builds the programs of the first release from the repository's history. If the programs are missing,
+//! `.ci/released` builds the programs of both releases from the repository's history. If the programs are missing,
 //! the tests report that and pass, except in CI (when `CI` is set), where they fail.
 
 mod catalogue;
@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::balancer::Balancer;
-use rotunda_chaos::binaries::{self, FIRST_RELEASE};
+use rotunda_chaos::binaries::{self, FIRST_RELEASE, Release};
 use rotunda_chaos::cluster::{Builder, Cluster, MERIDIAN, http, lock_machine};
 use rotunda_chaos::paid_orders::{Buyer, Crowd};
 use rotunda_chaos::payment_provider::{PaymentProvider, UNLIMITED};
@@ -28,7 +28,7 @@ use rotunda_history::Recorder;
 use rotunda_protocol::dial::{Callee, Tcp};
 use rotunda_protocol::proto::admin::CreateTokenRequest;
 use rotunda_protocol::proto::admin::admin_client::AdminClient;
-use rotunda_protocol::version::PLACEMENT;
+use rotunda_protocol::version::Formats;
 use serde_json::{Value, json};
 
 use self::catalogue::first_release_catalogue;
@@ -47,9 +47,9 @@ const DRAIN_DELAY: &str = "--drain-delay 1s";
 /// `create_cluster_in_use`), and short enough for elections with the default timing.
 const SLOW_SYNC: Duration = Duration::from_millis(200);
 
-/// Directory with the programs of the first release. If they are missing, this reports that and returns `None`.
-fn first_release_programs() -> Option<PathBuf> {
-    match binaries::first_release_folder() {
+/// Directory with the programs of a release. If they are missing, this reports that and returns `None`.
+fn programs_of(release: Release) -> Option<PathBuf> {
+    match release.folder() {
         Ok(folder) => Some(folder),
         Err(missing) if std::env::var_os("CI").is_some() => panic!("{missing}"),
         Err(missing) => {
@@ -74,12 +74,7 @@ async fn versions(cluster: &Cluster) -> Vec<String> {
     statuses.into_iter().map(|(_, status)| status.version).collect()
 }
 
-/// True for the version of the first release, which contains its commit.
-fn is_released(version: &str) -> bool {
-    version.contains(&FIRST_RELEASE[..7])
-}
-
-/// Restarts one process at a time with these programs: first the nodes, then the routers.
+/// Restarts one process at a time with these programs: first the nodes, then routers and relays.
 async fn restart_all_from(cluster: &mut Cluster, programs: &Path, recorder: &Recorder, balancer: &Balancer) {
     for node in cluster.nodes() {
         let id = node.to_string();
@@ -113,12 +108,16 @@ async fn restart_all_from(cluster: &mut Cluster, programs: &Path, recorder: &Rec
         until_sold(cluster, recorder, None, HOLDS_PER_STEP).await;
         log_progress(balancer, &format!("the router at {router_url} runs the other release"));
     }
+    for relay in cluster.relays() {
+        cluster.restart_relay_from(relay, programs).await;
+        log_progress(balancer, &format!("relay {relay} runs the other release"));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "make test-all: upgrades from the first release"]
 async fn a_rolling_upgrade_and_downgrade_fails_no_request() {
-    let Some(old) = first_release_programs() else { return };
+    let Some(old) = programs_of(FIRST_RELEASE) else { return };
     // Default timing, because with shorter timeouts a busy machine causes elections by itself.
     let builder = Cluster::builder()
         .programs(&old)
@@ -145,12 +144,14 @@ async fn a_rolling_upgrade_and_downgrade_fails_no_request() {
         restart_all_from(&mut cluster, programs, &recorder, &balancer).await;
         let versions = versions(&cluster).await;
         assert!(
-            versions.iter().all(|version| is_released(version) == are_released),
+            versions
+                .iter()
+                .all(|version| FIRST_RELEASE.has_version(version) == are_released),
             "{versions:?}"
         );
         let versions_shown = rotunda_json(&cluster, &["cluster", "version"]);
         assert_eq!(
-            versions_shown["cluster_version"], 5,
+            versions_shown["cluster_version"], FIRST_RELEASE.newest_version,
             "the initial version must stay: {versions_shown}"
         );
         log_progress(&balancer, "every process runs the other release");
@@ -217,7 +218,7 @@ pub(crate) async fn create_cluster_in_use(builder: Builder, nodes: u32, library:
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "make test-all: upgrades from the first release"]
 async fn the_cluster_version_is_raised_with_both_releases_running() {
-    let Some(old) = first_release_programs() else { return };
+    let Some(old) = programs_of(FIRST_RELEASE) else { return };
     let folder = tempfile::tempdir().unwrap();
     let Some(library) = fault_library(folder.path(), "a cluster that is used during its creation") else {
         return;
@@ -295,7 +296,7 @@ async fn the_cluster_version_is_raised_with_both_releases_running() {
     cluster.restart_node_from(1, &ours);
     cluster.until_caught_up(1).await;
     rotunda_stdout(&cluster, &finalize);
-    assert_eq!(version(&cluster)["cluster_version"], PLACEMENT);
+    assert_eq!(version(&cluster)["cluster_version"], Formats::OURS.newest);
     until_sold(&mut cluster, &recorder, None, HOLDS_PER_STEP).await;
     let history = traffic.stop().await;
     cluster.until_replicas_agree().await;

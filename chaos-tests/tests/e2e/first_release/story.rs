@@ -2,7 +2,6 @@
 //! past date for which time zone rules no longer change. To create the fixtures again, run `.ci/released` and then
 //! `cargo test --workspace --test e2e -- --ignored first_release::`; all ids and secrets will differ.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
@@ -11,15 +10,16 @@ use reqwest::Method;
 use rotunda_booking::claim::Claim;
 use rotunda_booking::command::{Probe, ProbeStep};
 use rotunda_booking::ticket_key::public_key;
+use rotunda_chaos::binaries::FIRST_RELEASE;
 use rotunda_chaos::cluster::Cluster;
 use rotunda_chaos::faults::library;
-use rotunda_chaos::report::print_uncaptured;
-use rotunda_chaos::visitor::{Request, Visitor};
-use rotunda_chaos::{binaries, wait};
+use rotunda_chaos::wait;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{ADMIN, CLUSTER, Exchange, RESTORED, Recording, fixtures, node_at, states, without_volatile_fields};
+use super::{CLUSTER, RESTORED, fixtures, node_at};
+use crate::recordings::story::{Story, write_answers, write_data};
+use crate::recordings::{ADMIN, Exchange, Recording, copy};
 use crate::upgrade::create_cluster_in_use;
 
 const NETWORK: &str = include_str!("network.yaml");
@@ -48,96 +48,7 @@ fn morning(day: &str) -> Timestamp {
     format!("{day}T10:05:00Z").parse().unwrap()
 }
 
-/// Sends requests to a cluster and records them.
-struct Story<'a> {
-    cluster: &'a Cluster,
-    secrets: BTreeMap<String, String>,
-    sent: Vec<Exchange>,
-    /// Paths of all bookings so far; `tickets` has the ids of all tickets.
-    bookings: Vec<String>,
-    tickets: Vec<String>,
-}
-
-impl<'a> Story<'a> {
-    fn begin(cluster: &'a Cluster) -> Self {
-        Self {
-            cluster,
-            secrets: BTreeMap::new(),
-            sent: Vec::new(),
-            bookings: Vec::new(),
-            tickets: Vec::new(),
-        }
-    }
-
-    /// Sends a request and records it. Returns status and body.
-    async fn send(&mut self, method: Method, path: &str, token: Option<&str>, body: Option<Value>) -> (u16, Value) {
-        let key = (method == Method::POST).then(|| uuid::Uuid::new_v4().to_string());
-        let mut exchange = Exchange {
-            method: method.to_string(),
-            path: path.to_owned(),
-            token: token.map(str::to_owned),
-            key,
-            body,
-            status: 0,
-            answer: Value::Null,
-        };
-        let answer = exchange.repeat(self.cluster, &self.secrets).await;
-        exchange.status = answer.status;
-        exchange.answer = answer.json();
-        let response = (exchange.status, exchange.answer.clone());
-        self.sent.push(exchange);
-        response
-    }
-
-    /// Sends a request that must succeed.
-    async fn done(&mut self, method: Method, path: &str, token: Option<&str>, body: Value) -> Value {
-        let (status, answer) = self.send(method.clone(), path, token, Some(body)).await;
-        assert!((200..300).contains(&status), "{method} {path}: {status} {answer}");
-        answer
-    }
-
-    async fn post(&mut self, path: &str, token: Option<&str>, body: Value) -> Value {
-        self.done(Method::POST, path, token, body).await
-    }
-
-    /// Creates a token with this role.
-    async fn grant(&mut self, name: &str, role: &str, venues: &[&str]) {
-        let grant = json!({ "name": name, "role": role, "venues": venues });
-        let issued = self.post("/v1/admin/tokens", Some(ADMIN), grant).await;
-        self.secrets
-            .insert(name.to_owned(), issued["secret"].as_str().unwrap().to_owned());
-    }
-
-    /// Holds the given lines of slot, unit and quantity. Returns the booking's path.
-    async fn hold(&mut self, venue: &str, channel: &str, token: Option<&str>, lines: &[(String, &str, u32)]) -> String {
-        let lines = lines
-            .iter()
-            .map(|(slot, unit, quantity)| json!({ "slot": slot, "unit": unit, "quantity": quantity }));
-        let hold = json!({ "venue": venue, "channel": channel, "lines": lines.collect::<Vec<_>>() });
-        let held = self.post("/v1/bookings", token, hold).await;
-        self.note(&held)
-    }
-
-    /// Remembers a new booking. Returns its path.
-    fn note(&mut self, held: &Value) -> String {
-        let id = held["id"].as_str().unwrap().to_owned();
-        let path = format!("/v1/bookings/{id}");
-        self.bookings.push(path.clone());
-        path
-    }
-
-    /// Confirms a booking. Returns its tickets.
-    async fn confirm(&mut self, booking: &str, token: Option<&str>, payment: Value) -> Vec<String> {
-        let sold = self.post(&format!("{booking}/confirm"), token, payment).await;
-        let tickets = sold["tickets"].as_array().unwrap();
-        let tickets: Vec<String> = tickets
-            .iter()
-            .map(|ticket| ticket["id"].as_str().unwrap().to_owned())
-            .collect();
-        self.tickets.extend(tickets.iter().cloned());
-        tickets
-    }
-
+impl Story {
     async fn scan(&mut self, ticket: &str, number: usize, direction: &str) -> String {
         let scan = json!({
             "venue": QUAY, "ticket": ticket, "gate": "north", "device": "scanner", "device_seq": number, "direction": direction,
@@ -367,85 +278,27 @@ async fn until_purged(cluster: &Cluster) {
 fn write(name: &str, data: &Path, answers: Option<(&Recording, &[Exchange])>) {
     let fixture = fixtures().join(name);
     let _ = std::fs::remove_dir_all(&fixture);
-    super::copy(data, &fixture.join("node-1"));
-    for database in ["raftdb", "statedb"] {
-        for file in std::fs::read_dir(fixture.join("node-1").join(database)).unwrap() {
-            let file = file.unwrap();
-            let name = file.file_name().into_string().unwrap();
-            // RocksDB's own text log, which the database does not need.
-            if name.starts_with("LOG") {
-                std::fs::remove_file(file.path()).unwrap();
-            }
-        }
+    write_data(data, &fixture.join("node-1"));
+    if let Some((recording, exchanges)) = answers {
+        write_answers(&fixture, recording, exchanges);
     }
-    let Some((recording, exchanges)) = answers else { return };
-    let lines = exchanges
-        .iter()
-        .map(|exchange| serde_json::to_string(exchange).unwrap());
-    let lines: Vec<String> = std::iter::once(serde_json::to_string(recording).unwrap())
-        .chain(lines)
-        .collect();
-    std::fs::write(fixture.join("answers.jsonl"), lines.join("\n") + "\n").unwrap();
-    print_uncaptured(format!("{} exchanges in {}", exchanges.len(), fixture.display()));
 }
 
-/// Sends all read requests, sends the earlier commands again, and records the responses. The repeated commands are
-/// answered from stored results.
-async fn record(story: &Story<'_>, moment: Timestamp) -> (Recording, Vec<Exchange>) {
-    let mut exchanges = Vec::new();
-    for (path, token) in story.read_requests() {
-        let mut exchange = Exchange {
-            method: "GET".to_owned(),
-            path,
-            token: token.map(str::to_owned),
-            key: None,
-            body: None,
-            status: 0,
-            answer: Value::Null,
-        };
-        let answer = exchange.repeat(story.cluster, &story.secrets).await;
-        exchange.status = answer.status;
-        exchange.answer = without_volatile_fields(answer.json());
-        assert_ne!(exchange.answer["has_more"], true, "{}", exchange.path);
-        exchanges.push(exchange);
-    }
-    // Leaves out requests that cannot be repeated: claims expire, and requests that manage tokens, scan tickets or
-    // retire the keys that sign tickets have no stored response.
-    let is_kept = |exchange: &&Exchange| {
-        let body = exchange.body.as_ref().map(Value::to_string).unwrap_or_default();
-        let is_stored = !["/v1/admin/tokens", "/v1/admissions", "/retire"]
-            .iter()
-            .any(|part| exchange.path.contains(part));
-        exchange.key.is_some() && is_stored && !body.contains("\"claim\"")
-    };
-    for exchange in story.sent.iter().filter(is_kept) {
-        let again = exchange.repeat(story.cluster, &story.secrets).await;
-        assert!(again.replayed, "{exchange:?}: {again:?}");
-        exchanges.push(Exchange {
-            status: again.status,
-            answer: without_volatile_fields(again.json()),
-            ..exchange.clone()
-        });
-    }
-    let admin = Visitor::new(&story.cluster.http_url()).with_token(story.cluster.token());
-    let shown = admin.send(&Request::get("/v1/admin/cluster")).await.unwrap().json();
-    let recording = Recording {
-        moment_ms: moment.as_millisecond(),
-        cluster_version: shown["cluster_version"].as_u64().unwrap(),
-        shards: states(story.cluster).await,
-        secrets: story.secrets.clone(),
-    };
-    (recording, exchanges)
+/// False for commands that cannot be repeated: claims expire, and requests that manage tokens, scan tickets or retire
+/// the keys that sign tickets have no stored response.
+fn is_repeatable(exchange: &Exchange) -> bool {
+    let body = exchange.body.as_ref().map(Value::to_string).unwrap_or_default();
+    let is_stored = !["/v1/admin/tokens", "/v1/admissions", "/retire"]
+        .iter()
+        .any(|part| exchange.path.contains(part));
+    is_stored && !body.contains("\"claim\"")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "writes the fixtures again, with the programs of the first release"]
 async fn write_fixtures_of_two_days() {
     let folder = tempfile::tempdir().unwrap();
-    let (library, programs) = (
-        library(folder.path()).unwrap(),
-        binaries::first_release_folder().unwrap(),
-    );
+    let (library, programs) = (library(folder.path()).unwrap(), FIRST_RELEASE.folder().unwrap());
     let settings = flags_with_claim_key(folder.path());
     let start = async |moment: Timestamp| {
         let node = node_at(CLUSTER, folder.path(), &library, moment).programs(&programs);
@@ -460,13 +313,6 @@ async fn write_fixtures_of_two_days() {
     let mut story = Story::begin(&cluster);
     story.set_up().await;
     story.business(1, DAYS[0]).await;
-    let Story {
-        secrets,
-        sent,
-        bookings,
-        tickets,
-        ..
-    } = story;
     cluster.shut_down();
 
     let begun = std::time::Instant::now();
@@ -474,16 +320,12 @@ async fn write_fixtures_of_two_days() {
     until_purged(&cluster).await;
     // All changes from here on exist only in the Raft log, because the node is killed before it flushes its database.
     cluster.import(&NETWORK.replace("price: 1400", "price: 1500")).await;
-    let mut story = Story {
-        cluster: &cluster,
-        secrets,
-        sent,
-        bookings,
-        tickets,
-    };
+    story.continue_at(&cluster);
     story.business(2, DAYS[1]).await;
     let moment = morning(DAYS[1].0) + SignedDuration::try_from(begun.elapsed()).unwrap();
-    let (recording, exchanges) = record(&story, moment).await;
+    let (recording, exchanges) = story
+        .record(&cluster, story.read_requests(), is_repeatable, moment)
+        .await;
     assert_eq!(recording.cluster_version, 5);
     let backups = folder.path().join("backups");
     let rotunda = |words: &[&str]| {
@@ -511,7 +353,7 @@ async fn write_fixtures_of_two_days() {
     ]);
     write("restored", &into.join("node-1"), None);
     let _ = std::fs::remove_dir_all(fixtures().join("backup"));
-    super::copy(&backups, &fixtures().join("backup"));
+    copy(&backups, &fixtures().join("backup"));
 }
 
 /// A cluster whose data format stays at version 3. A new cluster raises the version by itself only while it is unused,
@@ -520,10 +362,7 @@ async fn write_fixtures_of_two_days() {
 #[ignore = "writes a fixture again, with the programs of the first release"]
 async fn write_the_fixture_of_version_3() {
     let folder = tempfile::tempdir().unwrap();
-    let (library, programs) = (
-        library(folder.path()).unwrap(),
-        binaries::first_release_folder().unwrap(),
-    );
+    let (library, programs) = (library(folder.path()).unwrap(), FIRST_RELEASE.folder().unwrap());
     let settings = flags_with_claim_key(folder.path());
     let begun = std::time::Instant::now();
     let builder = node_at(CLUSTER, folder.path(), &library, morning(DAYS[0].0)).programs(&programs);
@@ -533,7 +372,9 @@ async fn write_the_fixture_of_version_3() {
     story.set_up().await;
     story.business(1, DAYS[0]).await;
     let moment = morning(DAYS[0].0) + SignedDuration::try_from(begun.elapsed()).unwrap();
-    let (recording, exchanges) = record(&story, moment).await;
+    let (recording, exchanges) = story
+        .record(&cluster, story.read_requests(), is_repeatable, moment)
+        .await;
     assert_eq!(recording.cluster_version, 3);
     let data = cluster.data(1);
     cluster.shut_down();

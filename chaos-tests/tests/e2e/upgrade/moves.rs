@@ -3,7 +3,7 @@
 
 use rotunda_chaos::audit::Audit;
 use rotunda_chaos::balancer::Balancer;
-use rotunda_chaos::binaries;
+use rotunda_chaos::binaries::{self, FIRST_RELEASE};
 use rotunda_chaos::cluster::{Cluster, OPERATOR};
 use rotunda_chaos::traffic::{Behaviour, Traffic};
 use rotunda_chaos::visitor::Visitor;
@@ -13,7 +13,7 @@ use rotunda_protocol::proto::placement::Step;
 use rotunda_protocol::version::PLACEMENT;
 
 use super::catalogue::first_release_catalogue;
-use super::{BUYERS, HOLDS_PER_STEP, first_release_programs};
+use super::{BUYERS, HOLDS_PER_STEP, programs_of};
 use crate::failover::until_sold;
 use crate::moves::{deadline, move_of, start_move};
 use crate::{HOT_VENUE, selling_cluster_with};
@@ -21,7 +21,7 @@ use crate::{HOT_VENUE, selling_cluster_with};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "make test-all: upgrades from the first release"]
 async fn replicas_move_after_the_upgrade_while_an_old_router_sells() {
-    let Some(old) = first_release_programs() else { return };
+    let Some(old) = programs_of(FIRST_RELEASE) else { return };
     let builder = Cluster::builder().programs(&old).default_timing().nodes(4).shards(2);
     let (mut cluster, hot, offers) = selling_cluster_with(builder, &first_release_catalogue()).await;
     for node in cluster.nodes() {
