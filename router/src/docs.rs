@@ -24,8 +24,8 @@ use utoipa_axum::routes;
 /// Adds the routes of this module.
 pub(crate) fn routes(routes: Routes) -> Routes {
     routes
-        .route(access::ABOUT, routes!(problems)) // GET /problems
-        .route(access::ABOUT, routes!(problem)) // GET /problems/{code}
+        .route_as_declared(access::ABOUT, routes!(problems)) // GET /problems
+        .route_as_declared(access::ABOUT, routes!(problem)) // GET /problems/{code}
 }
 
 /// The parts of the OpenAPI document that belong to no single route.

@@ -9,11 +9,13 @@ use axum::Router;
 use axum::handler::Handler;
 use axum::routing::get;
 use http::{Extensions, Method};
-use utoipa::openapi::OpenApi;
-use utoipa::openapi::path::PathItem;
+use utoipa::openapi::path::{Operation, Parameter, ParameterBuilder, ParameterIn, PathItem};
+use utoipa::openapi::{Content, OpenApi, Ref, Required, Response, ResponseBuilder};
+use utoipa::{PartialSchema as _, ToSchema as _};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use crate::access::{PAGE, Rule, Rules};
+use crate::problem::ProblemBody;
 use crate::state::RouterState;
 
 /// A router under construction, in which each route has a rule.
@@ -33,10 +35,34 @@ impl Routes {
         }
     }
 
-    /// Adds a handler as the macro `routes!` describes it.
-    pub fn route(mut self, rule: Rule, routes: UtoipaMethodRouter<Arc<RouterState>>) -> Self {
-        for (path, item) in &routes.1.paths {
-            for method in methods(item) {
+    /// Adds a handler as the macro `routes!` describes it. Completes its documentation with what all routes share: the
+    /// response for errors, and the parameter `venue` if the path has it.
+    #[must_use]
+    pub fn route(self, rule: Rule, mut routes: UtoipaMethodRouter<Arc<RouterState>>) -> Self {
+        for (path, item) in &mut routes.1.paths {
+            for (_, operation) in operations(item) {
+                operation
+                    .responses
+                    .responses
+                    .insert("default".to_owned(), error_response().into());
+                if path.contains("{venue}") {
+                    operation
+                        .parameters
+                        .get_or_insert_default()
+                        .insert(0, venue_parameter().into());
+                }
+            }
+        }
+        ProblemBody::schemas(&mut routes.0);
+        routes.0.push((ProblemBody::name().into_owned(), ProblemBody::schema()));
+        self.route_as_declared(rule, routes)
+    }
+
+    /// Like [`Routes::route`], for a handler that documents all its responses and parameters itself.
+    #[must_use]
+    pub fn route_as_declared(mut self, rule: Rule, mut routes: UtoipaMethodRouter<Arc<RouterState>>) -> Self {
+        for (path, item) in &mut routes.1.paths {
+            for (method, _) in operations(item) {
                 self.rules.add(method, path, rule);
             }
         }
@@ -104,17 +130,34 @@ impl Pages {
     }
 }
 
-fn methods(item: &PathItem) -> impl Iterator<Item = Method> {
+fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &mut Operation)> {
     let all = [
-        (&item.get, Method::GET),
-        (&item.put, Method::PUT),
-        (&item.post, Method::POST),
-        (&item.delete, Method::DELETE),
-        (&item.patch, Method::PATCH),
-        (&item.head, Method::HEAD),
-        (&item.options, Method::OPTIONS),
-        (&item.trace, Method::TRACE),
+        (&mut item.get, Method::GET),
+        (&mut item.put, Method::PUT),
+        (&mut item.post, Method::POST),
+        (&mut item.delete, Method::DELETE),
+        (&mut item.patch, Method::PATCH),
+        (&mut item.head, Method::HEAD),
+        (&mut item.options, Method::OPTIONS),
+        (&mut item.trace, Method::TRACE),
     ];
-    let defined = all.into_iter().filter(|(operation, _)| operation.is_some());
-    defined.map(|(_, method)| method).collect::<Vec<_>>().into_iter()
+    all.into_iter()
+        .filter_map(|(operation, method)| Some((method, operation.as_mut()?)))
+}
+
+fn error_response() -> Response {
+    let content = Content::new(Some(Ref::from_schema_name(ProblemBody::name())));
+    ResponseBuilder::new()
+        .content("application/problem+json", content)
+        .build()
+}
+
+fn venue_parameter() -> Parameter {
+    ParameterBuilder::new()
+        .name("venue")
+        .parameter_in(ParameterIn::Path)
+        .required(Required::True)
+        .description(Some("Venue id"))
+        .schema(Some(String::schema()))
+        .build()
 }

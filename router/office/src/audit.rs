@@ -4,7 +4,7 @@ use axum::response::Response;
 use rotunda_booking::audit_log::{AuditLine, MAX_AUDIT_LINES};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_front::call::{Call, PathParams, query_json, unknown_venue};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, paging};
 use rotunda_sales::views::AsOf;
@@ -75,15 +75,11 @@ pub(crate) struct AuditActor<'a> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/audit", tag = "operator",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("after" = Option<u64>, Query, description = "Number of the last line that you have; 0 to start from the beginning"),
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Largest number of lines in the response, 1 to 1000; default 100"),
         ("Rotunda-Commit" = Option<String>, Header, description = "Commit token of an earlier response. This response shows at least that state"),
     ),
-    responses(
-        (status = 200, body = AuditLog),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = AuditLog)),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let (after, limit) = paging::numbered_lines(&call, MAX_AUDIT_LINES)?;

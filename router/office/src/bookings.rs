@@ -12,7 +12,7 @@ use rotunda_booking::staff::{BookingFilter, FoundBooking, PaidBy, StaffAnswer, S
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, invalid_parameter, query_json};
 use rotunda_front::contacts::address_digest;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_front::{access, paging};
@@ -167,7 +167,6 @@ impl<'a> VenueBooking<'a> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/bookings", tag = "operator",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("day" = Option<String>, Query, description = "Service day, for example `2027-01-15`"),
         ("slot" = Option<String>, Query, description = "Slot id, percent-encoded"),
         ("dropped" = Option<bool>, Query, description = "`true` for future slots that are no longer in the catalogue"),
@@ -177,10 +176,7 @@ impl<'a> VenueBooking<'a> {
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 200, description = "Largest number of entries on the page, 1 to 200; default 50"),
         ("Rotunda-Commit" = Option<String>, Header, description = "Commit token of an earlier response. This response shows at least that state"),
     ),
-    responses(
-        (status = 200, body = VenueBookings),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = VenueBookings)),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let [day, slot, dropped, sold_on, text, cursor, limit] =

@@ -13,7 +13,7 @@ use rotunda_booking::outcome::SlotStatus;
 use rotunda_booking::staff;
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, query_json};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, service_days};
 use rotunda_sales::catalogue::venues::venue_catalogue;
@@ -133,14 +133,10 @@ pub(crate) enum CalendarDayStatus {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/slots", tag = "counter",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("day" = String, Query, description = "Service day, for example `2027-01-15`"),
         ("product" = Option<String>, Query, description = "Only slots of this product"),
     ),
-    responses(
-        (status = 200, body = StaffSlots),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = StaffSlots)),
 )]
 pub(crate) async fn slots(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let venue = staff_queries::venue(&call, &slug)?;
@@ -172,14 +168,10 @@ pub(crate) async fn slots(call: Call, PathParams(slug): PathParams<String>) -> R
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/calendar", tag = "counter",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("from" = String, Query, description = "First service day, for example `2027-01-01`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
     ),
-    responses(
-        (status = 200, body = Calendar),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Calendar)),
 )]
 pub(crate) async fn days(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let venue = staff_queries::venue(&call, &slug)?;

@@ -25,7 +25,7 @@ use http::header::ETAG;
 use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_front::call::{Call, PathParams, header_value, unknown_venue};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, body};
 use rotunda_protocol::shard_map::VenueInfo;
@@ -82,13 +82,11 @@ fn with_etag(mut response: Response, revision: u64) -> Response {
 #[utoipa::path(
     get, path = "/v1/admin/venues/{venue}/catalogue", tag = "operator",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("format" = Option<String>, Query, pattern = "^(json|yaml)$", description = "`json` or `yaml`; default: `json`"),
     ),
     responses(
         (status = 200, content((Venue = "application/json"), (String = "application/yaml")),
             headers(("ETag" = String, description = "Revision of the catalogue"))),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
@@ -114,7 +112,6 @@ macro_rules! edit {
         #[utoipa::path(
             $method, path = $path, tag = "operator", $(request_body($($body)*),)?
             params(
-                ("venue" = String, Path, description = "Venue id"),
                 $(($text = String, Path, description = $about),)*
                 ("dry_run" = Option<bool>, Query, description = "`true` returns the preview and changes nothing"),
                 ("If-Match" = Option<String>, Header, description = "`ETag` of the catalogue that was edited. If another one is in force, the response is 412"),
@@ -122,7 +119,6 @@ macro_rules! edit {
             ),
             responses(
                 (status = 200, body = Edited, headers(("ETag" = String, description = "Revision of the catalogue"))),
-                (status = "default", body = ProblemBody, content_type = "application/problem+json"),
             ),
         )]
         pub(crate) async fn $name(

@@ -15,7 +15,7 @@ use http::StatusCode;
 use rotunda_booking::time::Timestamp;
 use rotunda_front::access;
 use rotunda_front::call::{Call, json, no_store};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_overview::Overview;
 use rotunda_overview::state::{Tone, Trouble as OverviewTrouble, Verdict};
@@ -197,10 +197,7 @@ pub(crate) struct Router {
 /// Get the state of the cluster.
 #[utoipa::path(
     get, path = "/v1/admin/cluster", tag = "operator",
-    responses(
-        (status = 200, body = Cluster),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Cluster)),
 )]
 pub(crate) async fn status(call: Call) -> Result<Response, Problem> {
     call.parameters([])?;

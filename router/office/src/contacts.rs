@@ -8,7 +8,7 @@ use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::query::{Answer, MAX_CONTACTS, Query};
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, paging};
 use rotunda_protocol::version::ORDERS;
@@ -52,14 +52,8 @@ pub(crate) struct RekeyedContacts {
 /// the last page, nothing of the venue needs an older key of the key file. The request can be repeated.
 #[utoipa::path(
     post, path = "/v1/admin/venues/{venue}/contacts/rekey", tag = "orders",
-    params(
-        ("venue" = String, Path, description = "Venue id"),
-        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
-    ),
-    responses(
-        (status = 200, body = RekeyedContacts),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    params(("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page")),
+    responses((status = 200, body = RekeyedContacts)),
 )]
 pub(crate) async fn rekey(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;

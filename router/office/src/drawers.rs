@@ -13,7 +13,7 @@ use rotunda_booking::staff::{StaffAnswer, StaffQuery};
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::{Call, PathParams, json, query_json};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_front::{access, body};
@@ -136,14 +136,10 @@ macro_rules! change {
         #[utoipa::path(
             post, path = $path, tag = "counter", request_body = $body,
             params(
-                ("venue" = String, Path, description = "Venue id"),
                 ("drawer" = String, Path, pattern = "^[a-z0-9-]{1,40}$", description = "Id of the drawer: 1 to 40 characters a-z, 0-9 and -"),
                 ("Idempotency-Key" = String, Header, description = "A new UUID for each request, and the same one for its retries"),
             ),
-            responses(
-                (status = 200, body = Drawer),
-                (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-            ),
+            responses((status = 200, body = Drawer)),
         )]
         pub(crate) async fn $name(
             call: Call,
@@ -218,14 +214,8 @@ async fn change_drawer(
 /// Get a drawer. If it is closed, the response has its last count.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/drawers/{drawer}", tag = "counter",
-    params(
-        ("venue" = String, Path, description = "Venue id"),
-        ("drawer" = String, Path, description = "Id of the drawer"),
-    ),
-    responses(
-        (status = 200, body = Drawer),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    params(("drawer" = String, Path, description = "Id of the drawer")),
+    responses((status = 200, body = Drawer)),
 )]
 pub(crate) async fn get(
     call: Call,
@@ -253,11 +243,7 @@ pub(crate) async fn get(
 /// List the cash drawers, with today's takings in cash and by card.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/drawers", tag = "counter",
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 200, body = Drawers),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Drawers)),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;

@@ -15,7 +15,7 @@ use rotunda_booking::ids::VenueNo;
 use rotunda_booking::query::{Answer, EventKind, EventPosition, MAX_EVENTS, Query};
 use rotunda_booking::relay::{self, Feed, RelayAnswer, RelayQuery};
 use rotunda_front::call::{Call, from_hex, hex, invalid_parameter, json, no_store};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, paging};
 use rotunda_protocol::shard_map::VenueInfo;
@@ -201,10 +201,7 @@ impl From<EventKind> for FeedEventType {
         ("venue" = Option<String>, Query, description = "Only events of this venue"),
         ("types" = Option<String>, Query, description = "`all`, which includes events of orders and of later releases, or types separated by commas, such as `order.confirmed,order.refunded`"),
     ),
-    responses(
-        (status = 200, body = EventPage),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = EventPage)),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     let [after, limit, venue, types] = call.parameters(["after", "limit", "venue", "types"])?;

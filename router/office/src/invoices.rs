@@ -22,7 +22,7 @@ use rotunda_booking::invoices::{Document, DocumentAnswer, DocumentPage, Document
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_front::{access, paging, service_days};
@@ -301,10 +301,7 @@ fn percent(basis_points: u32) -> String {
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have an order with the same reference"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages of the names"),
     ),
-    responses(
-        (status = 200, body = DocumentList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = DocumentList)),
 )]
 pub(crate) async fn list_of_order(call: Call, PathParams(order): PathParams<String>) -> Result<Response, Problem> {
     let [venue] = call.parameters(["venue"])?;
@@ -322,10 +319,7 @@ pub(crate) async fn list_of_order(call: Call, PathParams(order): PathParams<Stri
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have a booking with the same reference"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages of the names"),
     ),
-    responses(
-        (status = 200, body = DocumentList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = DocumentList)),
 )]
 pub(crate) async fn list_of_booking(call: Call, PathParams(booking): PathParams<String>) -> Result<Response, Problem> {
     let [venue] = call.parameters(["venue"])?;
@@ -339,17 +333,13 @@ pub(crate) async fn list_of_booking(call: Call, PathParams(booking): PathParams<
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/documents", tag = "invoices",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("from" = Option<String>, Query, description = "First day, for example `2027-01-15`; default: all days"),
         ("to" = Option<String>, Query, description = "Last day, inclusive; default: the same as `from`"),
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 500, description = "Largest number of documents on the page, 1 to 500; default 100"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages of the names"),
     ),
-    responses(
-        (status = 200, body = DocumentList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = DocumentList)),
 )]
 pub(crate) async fn list_of_venue(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let [from, to, limit, cursor] = call.parameters(["from", "to", "limit", "cursor"])?;
@@ -373,10 +363,7 @@ pub(crate) async fn list_of_venue(call: Call, PathParams(slug): PathParams<Strin
         ("language" = Option<String>, Query, description = "`en`, `de`, `es`, `fr`, `pt`, `ja` or `ar`"),
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have an order with the same reference"),
     ),
-    responses(
-        (status = 200, body = String, content_type = "application/pdf"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = String, content_type = "application/pdf")),
 )]
 pub(crate) async fn get_of_order(
     call: Call,
@@ -399,10 +386,7 @@ pub(crate) async fn get_of_order(
         ("language" = Option<String>, Query, description = "`en`, `de`, `es`, `fr`, `pt`, `ja` or `ar`"),
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have a booking with the same reference"),
     ),
-    responses(
-        (status = 200, body = String, content_type = "application/pdf"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = String, content_type = "application/pdf")),
 )]
 pub(crate) async fn get_of_booking(
     call: Call,
@@ -426,14 +410,10 @@ pub(crate) async fn get_of_booking(
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/documents/{number}", tag = "invoices",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("number" = String, Path, description = "The document's number, for example `TIDES-000042`"),
         ("language" = Option<String>, Query, description = "`en`, `de`, `es`, `fr`, `pt`, `ja` or `ar`"),
     ),
-    responses(
-        (status = 200, body = String, content_type = "application/pdf"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = String, content_type = "application/pdf")),
 )]
 pub(crate) async fn get_of_venue(
     call: Call,

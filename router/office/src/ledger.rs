@@ -4,7 +4,7 @@ use axum::response::Response;
 use rotunda_booking::ledger::{LedgerItem, LedgerLine, Posting};
 use rotunda_booking::query::{Answer, MAX_LEDGER_LINES, Query};
 use rotunda_front::call::{Call, PathParams, hex, query_json, unknown_venue};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, paging};
 use rotunda_sales::views::{AsOf, ChannelName};
@@ -100,14 +100,10 @@ pub(crate) struct Entry {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/ledger", tag = "reports",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("after" = Option<u64>, Query, description = "Number of the last line that you have; default: 0, to start from the beginning"),
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Largest number of lines in the response, 1 to 1000; default 100"),
     ),
-    responses(
-        (status = 200, body = Ledger),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Ledger)),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let (after, limit) = paging::numbered_lines(&call, MAX_LEDGER_LINES)?;

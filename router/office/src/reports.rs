@@ -15,7 +15,7 @@ use axum::response::Response;
 use rotunda_booking::query::{Answer, MAX_REPORT_DAYS, NoShowRow, Query};
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::call::{Call, PathParams, query_json, query_response, unknown_venue};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, service_days};
 use rotunda_sales::views::AsOf;
@@ -85,14 +85,12 @@ macro_rules! report {
         #[utoipa::path(
             get, path = $path, tag = "reports",
             params(
-                ("venue" = String, Path, description = "Venue id"),
                 ("from" = String, Query, description = "First service day, for example `2027-01-15`"),
                 ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
                 ("format" = Option<String>, Query, pattern = "^(json|csv)$", description = "`json` or `csv`; default: according to the `Accept` header"),
             ),
             responses(
                 (status = 200, content(($body = "application/json"), (String = "text/csv"))),
-                (status = "default", body = ProblemBody, content_type = "application/problem+json"),
             ),
         )]
         pub(crate) async fn $name(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

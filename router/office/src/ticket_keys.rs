@@ -10,7 +10,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::ticket_key::TicketKeyView;
 use rotunda_front::call::{Call, PathParams, ROTUNDA_COMMIT, commit_token, hex, json, json_with_etag, unknown_venue};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, body};
 use rotunda_protocol::shard_map::VenueInfo;
@@ -76,11 +76,9 @@ pub(crate) struct TicketKey {
 /// bits first.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/ticket-keys", tag = "tickets",
-    params(("venue" = String, Path, description = "Venue id")),
     responses(
         (status = 200, body = TicketKeys),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
@@ -116,13 +114,9 @@ pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Re
 #[utoipa::path(
     post, path = "/v1/admin/venues/{venue}/ticket-keys", tag = "operator", request_body(content = Option<EmptyBody>),
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("Idempotency-Key" = String, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = TicketKeys),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = TicketKeys)),
 )]
 pub(crate) async fn rotate(
     call: Call,
@@ -152,14 +146,8 @@ pub(crate) async fn rotate(
 #[utoipa::path(
     post, path = "/v1/admin/venues/{venue}/ticket-keys/{key}/retire", tag = "operator",
     request_body(content = Option<EmptyBody>),
-    params(
-        ("venue" = String, Path, description = "Venue id"),
-        ("key" = u16, Path, description = "Number of the key"),
-    ),
-    responses(
-        (status = 200, body = TicketKeys),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    params(("key" = u16, Path, description = "Number of the key")),
+    responses((status = 200, body = TicketKeys)),
 )]
 pub(crate) async fn retire(
     call: Call,

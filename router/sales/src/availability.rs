@@ -31,7 +31,7 @@ use rotunda_front::live::rendered_slots::Coding;
 use rotunda_front::live::snapshot::Range;
 use rotunda_front::live::venue::{View, WatchedVenue};
 use rotunda_front::live::{LiveAvailability, QueryError, SharedAnswer};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, service_days};
 use rotunda_protocol::shard_map::VenueInfo;
@@ -196,7 +196,6 @@ fn unknown_product(slug: &str, product: &str) -> Problem {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/availability", tag = "catalogue",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("product" = Option<String>, Query, description = "Only slots of this product"),
         ("from" = String, Query, description = "First service day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
@@ -207,7 +206,6 @@ fn unknown_product(slug: &str, product: &str) -> Problem {
     responses(
         (status = 200, body = Availability, headers(("ETag" = String, description = "Contains the shard and the log index of the last change to these slots. Treat it as opaque"))),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn slots(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

@@ -23,7 +23,7 @@ use rotunda_front::call::{Call, PathParams, invalid_parameter, no_store, query_r
 use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::limits::unpaid_holds::TooMany;
 use rotunda_front::metrics::QuotaKind;
-use rotunda_front::problem::{Code, Issue, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::sale_route::SaleHandlers;
 use serde::Deserialize;
@@ -129,7 +129,6 @@ pub struct EmptyBody {}
             ("Rotunda-Commit" = String, description = "Commit token, `<shard>:<index>`. A read that sends it sees at least this write"),
             ("Idempotency-Replayed" = String, description = "`true` if this repeats the response to an earlier request with the same key"),
         )),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn hold(call: Call, bytes: Bytes) -> Result<Response, Problem> {
@@ -240,10 +239,7 @@ pub(crate) fn too_many_held_places(call: &Call, too_many: &TooMany) -> Problem {
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have a booking with the same reference"),
         ("Rotunda-Commit" = Option<String>, Header, description = "Commit token of an earlier response. This response shows at least that state"),
     ),
-    responses(
-        (status = 200, body = Booking),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Booking)),
 )]
 pub(crate) async fn get(call: Call, PathParams(booking): PathParams<String>) -> Result<Response, Problem> {
     let [venue] = call.parameters(["venue"])?;
@@ -328,10 +324,7 @@ macro_rules! change {
                 ("booking" = String, Path, description = "Booking id"),
                 ("Idempotency-Key" = String, Header, description = "A new UUID for each request, and the same one for its retries"),
             ),
-            responses(
-                (status = 200, body = Booking),
-                (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-            ),
+            responses((status = 200, body = Booking)),
         )]
         pub(crate) async fn $name(
             call: Call,

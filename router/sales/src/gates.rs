@@ -13,7 +13,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, hex, json, query_json, query_response, unknown_venue};
 use rotunda_front::language::Localizer;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_front::{access, service_days};
@@ -110,15 +110,11 @@ pub(crate) struct Occupancy<'a> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/gate-bundle", tag = "gates",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("from" = String, Query, description = "First service day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
     ),
-    responses(
-        (status = 200, body = GateBundle),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = GateBundle)),
 )]
 pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let [from, to] = call.parameters(["from", "to"])?;
@@ -154,11 +150,7 @@ pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> 
 /// Get the number of people in the building.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/occupancy", tag = "gates",
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 200, body = Occupancy),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Occupancy)),
 )]
 pub(crate) async fn occupancy(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;

@@ -31,7 +31,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::ticket_key;
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store, unavailable};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, body};
 use rotunda_payments::worker::{ClusterError, Reads};
@@ -99,10 +99,7 @@ fn count_hold(call: &Call, order: &OrderView) {
         ("order" = String, Path, description = "Order id. Staff may also use the reference"),
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have an order with the same reference"),
     ),
-    responses(
-        (status = 200, body = Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Order)),
 )]
 pub(crate) async fn get(call: Call, PathParams(order): PathParams<String>) -> Result<Response, Problem> {
     let [venue] = call.parameters(["venue"])?;
@@ -116,10 +113,7 @@ pub(crate) async fn get(call: Call, PathParams(order): PathParams<String>) -> Re
 #[utoipa::path(
     post, path = "/v1/orders/{order}/release", tag = "orders", request_body(content = Option<EmptyBody>),
     params(("order" = String, Path, description = "Order id")),
-    responses(
-        (status = 200, body = Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Order)),
 )]
 pub(crate) async fn release(
     call: Call,

@@ -12,7 +12,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::ticket_key;
 use rotunda_front::access;
 use rotunda_front::call::{Call, PathParams, query_json, query_response};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -76,10 +76,7 @@ pub(crate) struct Window {
         ("ticket" = String, Path, description = "Ticket id, from a confirmed booking"),
         ("Rotunda-Commit" = Option<String>, Header, description = "Commit token of an earlier response. This response shows at least that state"),
     ),
-    responses(
-        (status = 200, body = TicketDetails),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = TicketDetails)),
 )]
 pub(crate) async fn get(call: Call, PathParams(ticket): PathParams<String>) -> Result<Response, Problem> {
     let TicketState { scans, shard, index } = query_ticket(&call, &ticket).await?;
@@ -113,10 +110,7 @@ pub(crate) async fn get(call: Call, PathParams(ticket): PathParams<String>) -> R
 #[utoipa::path(
     get, path = "/v1/tickets/{ticket}/qr.svg", tag = "tickets",
     params(("ticket" = String, Path, description = "Ticket id, from a confirmed booking")),
-    responses(
-        (status = 200, body = String, content_type = "image/svg+xml"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = String, content_type = "image/svg+xml")),
 )]
 pub(crate) async fn svg(call: Call, PathParams(ticket): PathParams<String>) -> Result<Response, Problem> {
     qr_image(&call, &ticket, "image/svg+xml", |text| {
@@ -131,10 +125,7 @@ pub(crate) async fn svg(call: Call, PathParams(ticket): PathParams<String>) -> R
 #[utoipa::path(
     get, path = "/v1/tickets/{ticket}/qr.png", tag = "tickets",
     params(("ticket" = String, Path, description = "Ticket id, from a confirmed booking")),
-    responses(
-        (status = 200, body = [u8], content_type = "image/png"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = [u8], content_type = "image/png")),
 )]
 pub(crate) async fn png(call: Call, PathParams(ticket): PathParams<String>) -> Result<Response, Problem> {
     qr_image(&call, &ticket, "image/png", qr::png).await

@@ -11,7 +11,7 @@ use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::venue_clock::HOUR;
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_sales::catalogue::venues::venue_catalogue;
@@ -54,15 +54,11 @@ pub(crate) struct ChangedSlot<'a> {
 #[utoipa::path(
     put, path = "/v1/admin/venues/{venue}/slots/{slot}", tag = "operator", request_body = Change,
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("slot" = String, Path, description = "Slot id; `+` and `:` need no percent-encoding"),
         ("dry_run" = Option<bool>, Query, description = "`true` returns the slot as it would be and changes nothing. Its `vacancies` may be too high. Needs cluster version 7"),
         ("Idempotency-Key" = Option<String>, Header, description = "Optional. A retry with the same key gets the first response again"),
     ),
-    responses(
-        (status = 200, body = ChangedSlot),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = ChangedSlot)),
 )]
 pub(crate) async fn change(
     call: Call,

@@ -19,7 +19,7 @@ use rotunda_booking::staff::StaffSlot;
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json, unexpected_outcome, unknown_venue};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::RULES_V2;
 use rotunda_sales::catalogue::venues::venue_catalogue;
@@ -148,13 +148,9 @@ pub(crate) struct CancelledVisits {
 #[utoipa::path(
     post, path = "/v1/admin/venues/{venue}/cancellations", tag = "operator", request_body = VisitSelector,
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("dry_run" = Option<bool>, Query, description = "`true` returns what would be cancelled and changes nothing. Needs cluster version 7"),
     ),
-    responses(
-        (status = 200, body = CancelledVisits),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = CancelledVisits)),
 )]
 pub(crate) async fn cancel(
     call: Call,

@@ -12,7 +12,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_front::app::NETWORK_BODY_LIMIT;
 use rotunda_front::auth;
 use rotunda_front::call::{Call, invalid_parameter, json, no_store};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -116,10 +116,7 @@ impl Serialize for InFileOrder<'_> {
         ("network" = Option<String>, Query, description = "Network id. Default: that of the token, or the cluster's only network"),
         ("format" = Option<String>, Query, pattern = "^(json|yaml)$", description = "`json` or `yaml`; default: `json`"),
     ),
-    responses(
-        (status = 200, content((NetworkFile = "application/json"), (String = "application/yaml"))),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, content((NetworkFile = "application/json"), (String = "application/yaml")))),
 )]
 pub(crate) async fn network(call: Call) -> Result<Response, Problem> {
     let [network, format] = call.parameters(["network", "format"])?;

@@ -17,7 +17,7 @@ use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Outcome, Refusal};
 use rotunda_front::call::{Call, ROTUNDA_COMMIT, json, unexpected_outcome};
-use rotunda_front::problem::{Code, Issue, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_front::{auth, body};
 use rotunda_protocol::shard_map::{ShardMap, VenueInfo};
 use rotunda_protocol::version::ORDERS;
@@ -97,7 +97,6 @@ pub(crate) struct ImportedVenue {
         (status = 200, body = Imported, headers(
             ("Rotunda-Commit" = String, description = "Commit tokens `<shard>:<index>` of all changed shards, separated by commas")
         )),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem> {

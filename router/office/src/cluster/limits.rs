@@ -10,7 +10,7 @@ use rotunda_front::body;
 use rotunda_front::call::{Call, author, json, no_store};
 use rotunda_front::limits::rate_limit::in_force::QuotasInForce;
 use rotunda_front::limits::rate_limit::{ParsedLimit, parse_limit};
-use rotunda_front::problem::{Code, Issue, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_protocol::error::ClientError;
 use rotunda_protocol::limits::{ClusterLimit, MAX_LIMITS};
 use serde::Deserialize;
@@ -62,10 +62,7 @@ impl From<LimitBody> for ClusterLimit {
 /// These are the quotas of this router's settings, overridden by those of the cluster.
 #[utoipa::path(
     get, path = "/v1/admin/limits", tag = "operator",
-    responses(
-        (status = 200, body = QuotasInForce),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = QuotasInForce)),
     security(("admin" = [])),
 )]
 pub(crate) async fn get(call: Call) -> Result<Response, Problem> {
@@ -81,10 +78,7 @@ pub(crate) async fn get(call: Call) -> Result<Response, Problem> {
 /// nothing.
 #[utoipa::path(
     put, path = "/v1/admin/limits", tag = "operator", request_body = LimitList,
-    responses(
-        (status = 200, body = QuotasInForce),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = QuotasInForce)),
     security(("admin" = [])),
 )]
 pub(crate) async fn set(call: Call, bytes: Bytes) -> Result<Response, Problem> {
@@ -100,10 +94,7 @@ pub(crate) async fn set(call: Call, bytes: Bytes) -> Result<Response, Problem> {
 /// Only the quotas in the routers' settings then apply.
 #[utoipa::path(
     delete, path = "/v1/admin/limits", tag = "operator",
-    responses(
-        (status = 200, body = QuotasInForce),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = QuotasInForce)),
     security(("admin" = [])),
 )]
 pub(crate) async fn reset(call: Call) -> Result<Response, Problem> {

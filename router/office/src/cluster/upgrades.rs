@@ -7,7 +7,7 @@ use http::StatusCode;
 use http::header::RETRY_AFTER;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, author, json, no_store};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::error::ClientError;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -51,10 +51,7 @@ pub(crate) struct Drain {
 /// not respond. Setting the current version again changes nothing.
 #[utoipa::path(
     post, path = "/v1/admin/cluster/version", tag = "operator", request_body = Option<VersionBody>,
-    responses(
-        (status = 200, body = ClusterVersion),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = ClusterVersion)),
     security(("admin" = [])),
 )]
 pub(crate) async fn finalize(call: Call, bytes: Bytes) -> Result<Response, Problem> {
@@ -91,10 +88,7 @@ pub(crate) async fn finalize(call: Call, bytes: Bytes) -> Result<Response, Probl
 #[utoipa::path(
     post, path = "/v1/admin/nodes/{node}/drain", tag = "operator",
     params(("node" = String, Path, description = "Id of the node")),
-    responses(
-        (status = 200, body = Drain),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Drain)),
     security(("admin" = [])),
 )]
 pub(crate) async fn drain(call: Call, PathParams(node): PathParams<String>) -> Result<Response, Problem> {
@@ -107,10 +101,7 @@ pub(crate) async fn drain(call: Call, PathParams(node): PathParams<String>) -> R
 #[utoipa::path(
     delete, path = "/v1/admin/nodes/{node}/drain", tag = "operator",
     params(("node" = String, Path, description = "Id of the node")),
-    responses(
-        (status = 200, body = Drain),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Drain)),
     security(("admin" = [])),
 )]
 pub(crate) async fn resume(call: Call, PathParams(node): PathParams<String>) -> Result<Response, Problem> {

@@ -10,7 +10,7 @@ use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::invoices::{DocumentAnswer, DocumentQuery, JournalPage, MAX_DOCUMENTS};
 use rotunda_front::call::{Call, PathParams, invalid_parameter};
 use rotunda_front::paging;
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_sales::catalogue::venues::venue_catalogue;
 
@@ -97,7 +97,6 @@ fn journal_of(answer: DocumentAnswer) -> Result<JournalPage, Problem> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/journal", tag = "invoices",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("from" = String, Query, description = "First day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last day, inclusive; default: the same as `from`"),
         ("format" = Option<String>, Query, pattern = "^(csv|datev|hledger)$", description = "`csv` (default), `datev` or `hledger`"),
@@ -108,7 +107,6 @@ fn journal_of(answer: DocumentAnswer) -> Result<JournalPage, Problem> {
         (status = 200, content((String = "text/csv"), (String = "text/plain")), headers(
             ("Rotunda-Next-After" = u64, description = "If the period has more lines: `after` for the next request"),
         )),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn export(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

@@ -12,7 +12,7 @@ use rotunda_booking::orders::OrderCommand;
 use rotunda_contacts::ContactKeys;
 use rotunda_front::body::{self, invalid_field};
 use rotunda_front::call::{Call, PathParams, json, no_store};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_sales::orders;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -158,10 +158,7 @@ macro_rules! routes {
                 ($name = String, Path, description = "Its id. Staff may also use the reference"),
                 ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have the same reference"),
             ),
-            responses(
-                (status = 200, body = StoredRecipient),
-                (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-            ),
+            responses((status = 200, body = StoredRecipient)),
         )]
         pub(crate) async fn $get(call: Call, PathParams(id): PathParams<String>) -> Result<Response, Problem> {
             let [venue] = call.parameters(["venue"])?;
@@ -178,10 +175,7 @@ macro_rules! routes {
                 ($name = String, Path, description = "Its id. Staff may also use the reference"),
                 ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have the same reference"),
             ),
-            responses(
-                (status = 200, body = StoredRecipient),
-                (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-            ),
+            responses((status = 200, body = StoredRecipient)),
         )]
         pub(crate) async fn $set(call: Call, PathParams(id): PathParams<String>, bytes: Bytes) -> Result<Response, Problem> {
             let [venue] = call.parameters(["venue"])?;
@@ -198,10 +192,7 @@ macro_rules! routes {
                 ($name = String, Path, description = "Its id. Staff may also use the reference"),
                 ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have the same reference"),
             ),
-            responses(
-                (status = 200, body = StoredRecipient),
-                (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-            ),
+            responses((status = 200, body = StoredRecipient)),
         )]
         pub(crate) async fn $erase(call: Call, PathParams(id): PathParams<String>) -> Result<Response, Problem> {
             let [venue] = call.parameters(["venue"])?;

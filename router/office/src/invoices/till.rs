@@ -7,7 +7,7 @@ use http::StatusCode;
 use rotunda_booking::invoices::DocumentKind;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store};
 use rotunda_front::paging;
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_sales::views::channel_label;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -65,7 +65,6 @@ pub(crate) struct TillExport<'a> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/till-export", tag = "invoices",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("from" = Option<String>, Query, description = "First day, for example `2027-01-15`; default: all days"),
         ("to" = Option<String>, Query, description = "Last day, inclusive; default: the same as `from`"),
         ("after" = Option<u64>, Query, description = "`position` of the last document that you have; default: 0"),
@@ -77,7 +76,6 @@ pub(crate) struct TillExport<'a> {
         (status = 200, content((TillExport = "application/json"), (String = "text/csv")), headers(
             ("Rotunda-Next-After" = u64, description = "For CSV with `limit`, if more documents are waiting: `after` for the next request"),
         )),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn export(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

@@ -12,7 +12,7 @@ use rotunda_booking::orders::{Attention, OrderCommand, OrderId, OrderView, TaskI
 use rotunda_booking::query::{Answer, MAX_TASKS, Query};
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::{Call, PathParams, json, no_store};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::version::ORDERS;
 use rotunda_sales::orders::{apply, find, respond};
 use rotunda_sales::views::Money;
@@ -70,10 +70,7 @@ pub(crate) enum AttentionReason {
 /// List orders that need a person.
 #[utoipa::path(
     get, path = "/v1/admin/orders/attention", tag = "orders",
-    responses(
-        (status = 200, body = AttentionList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = AttentionList)),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;
@@ -186,10 +183,7 @@ fn needs(order: &OrderView, venue: &str, attention: Attention) -> NeedsAttention
         ("refund" = u16, Path, description = "Number of the refund, from 1"),
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have an order with the same reference"),
     ),
-    responses(
-        (status = 200, body = rotunda_sales::orders::view::Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = rotunda_sales::orders::view::Order)),
 )]
 pub(crate) async fn settle(
     call: Call,

@@ -7,7 +7,7 @@ use http::{HeaderValue, StatusCode};
 use rotunda_booking::query::MAX_REPORT_DAYS;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, invalid_parameter, json, no_store, unavailable};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::{paging, service_days};
 use rotunda_payments::ProviderError;
 use rotunda_payments::statement::{Movement, StatementQuery};
@@ -67,10 +67,7 @@ pub(crate) struct StatementLine {
         ("provider" = Option<String>, Query, description = "Name of the payment provider in the router's settings; default: the only one"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
     ),
-    responses(
-        (status = 200, body = Statement),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Statement)),
 )]
 pub(crate) async fn reconcile(call: Call) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;

@@ -8,7 +8,7 @@ use rotunda_booking::relay::{Attempt, AttemptResult, RelayAnswer, RelayQuery, Un
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store};
 use rotunda_front::paging;
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_protocol::shard_map::VenueInfo;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -89,10 +89,7 @@ pub(crate) struct UndeliveredEvent {
         ("failed" = Option<bool>, Query, description = "Only failed attempts; with `false`, only successful ones"),
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Largest length of each list, 1 to 1000; default 100"),
     ),
-    responses(
-        (status = 200, body = Attempts),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Attempts)),
 )]
 pub(crate) async fn of_subscription(call: Call, PathParams(id): PathParams<String>) -> Result<Response, Problem> {
     list(&call, &FoundSink::of_subscription(&call, &id).await?).await
@@ -109,10 +106,7 @@ pub(crate) async fn of_subscription(call: Call, PathParams(id): PathParams<Strin
         ("failed" = Option<bool>, Query, description = "Only failed attempts; with `false`, only successful ones"),
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 1000, description = "Largest length of each list, 1 to 1000; default 100"),
     ),
-    responses(
-        (status = 200, body = Attempts),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Attempts)),
 )]
 pub(crate) async fn of_sink(call: Call, PathParams(sink): PathParams<String>) -> Result<Response, Problem> {
     list(&call, &FoundSink::named(&call, &sink).await?).await

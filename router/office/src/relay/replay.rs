@@ -11,7 +11,7 @@ use rotunda_booking::relay::{RelayAnswer, RelayCommand, RelayQuery, SinkId, Subs
 use rotunda_booking::time::Timestamp;
 use rotunda_front::body::{self, invalid_field};
 use rotunda_front::call::{Call, PathParams, json, no_store, unknown_venue};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -91,10 +91,7 @@ impl Start {
         ("subscription" = String, Path, description = "Subscription id"),
         ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = Replayed),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Replayed)),
 )]
 pub(crate) async fn of_subscription(
     call: Call,
@@ -115,10 +112,7 @@ pub(crate) async fn of_subscription(
         ("sink" = String, Path, description = "`mail`, `broker:NAME` or a subscription id"),
         ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = Replayed),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Replayed)),
 )]
 pub(crate) async fn of_sink(
     call: Call,

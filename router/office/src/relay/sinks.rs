@@ -10,7 +10,7 @@ use http::StatusCode;
 use rotunda_booking::relay::{Backlog, RelayCommand, SinkBacklog, SinkId, Subscription};
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::RELAYS;
 use serde::Serialize;
@@ -161,10 +161,7 @@ fn stored_in<'a>(backlog: &'a Backlog, sink: &SinkId) -> Option<&'a SinkBacklog>
 #[utoipa::path(
     get, path = "/v1/sinks", tag = "sinks",
     params(("venue" = Option<String>, Query, description = "Only the progress at this venue")),
-    responses(
-        (status = 200, body = SinkList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = SinkList)),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     call.needs(RELAYS)?;
@@ -219,10 +216,7 @@ fn sink(id: &SinkId, enabled: bool, venues: Vec<VenueProgress>, now: Timestamp) 
         ("sink" = String, Path, description = "`broker:` and the broker's name"),
         ("venue" = Option<String>, Query, description = "Only the position at this venue"),
     ),
-    responses(
-        (status = 204, description = "The positions were deleted"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The positions were deleted")),
 )]
 pub(crate) async fn forget(call: Call, PathParams(sink): PathParams<String>) -> Result<Response, Problem> {
     let [venue] = call.parameters(["venue"])?;

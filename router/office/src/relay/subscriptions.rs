@@ -16,7 +16,7 @@ use rotunda_booking::relay::{
 };
 use rotunda_front::body;
 use rotunda_front::call::{Applied, Call, PathParams, json, no_store};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::{ShardMap, VenueInfo};
 use rotunda_protocol::version::RELAYS;
 use rotunda_webhooks::Secret;
@@ -36,7 +36,6 @@ use super::{Writer, backlogs, contact_keys, stored_subscriptions, subscription_o
     params(("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries")),
     responses(
         (status = 201, body = SubscriptionWithSecret, headers(("Location" = String, description = "Path of the subscription"))),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem> {
@@ -105,10 +104,7 @@ pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem
 /// Contains those that cover only venues that the token is valid for.
 #[utoipa::path(
     get, path = "/v1/subscriptions", tag = "webhooks",
-    responses(
-        (status = 200, body = SubscriptionList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = SubscriptionList)),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     call.needs(RELAYS)?;
@@ -125,10 +121,7 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     get, path = "/v1/subscriptions/{subscription}", tag = "webhooks",
     params(("subscription" = String, Path, description = "Subscription id")),
-    responses(
-        (status = 200, body = SubscriptionStatus),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = SubscriptionStatus)),
 )]
 pub(crate) async fn get(call: Call, PathParams(id): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;
@@ -149,10 +142,7 @@ pub(crate) async fn get(call: Call, PathParams(id): PathParams<String>) -> Resul
         ("subscription" = String, Path, description = "Subscription id"),
         ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = SubscriptionJson),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = SubscriptionJson)),
 )]
 pub(crate) async fn edit(call: Call, PathParams(id): PathParams<String>, bytes: Bytes) -> Result<Response, Problem> {
     let id = find(&call, &id).await?.id;
@@ -190,10 +180,7 @@ pub(crate) async fn edit(call: Call, PathParams(id): PathParams<String>, bytes: 
 #[utoipa::path(
     delete, path = "/v1/subscriptions/{subscription}", tag = "webhooks",
     params(("subscription" = String, Path, description = "Subscription id")),
-    responses(
-        (status = 204, description = "The subscription was deleted"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The subscription was deleted")),
 )]
 pub(crate) async fn delete(call: Call, PathParams(id): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;
@@ -214,10 +201,7 @@ pub(crate) async fn delete(call: Call, PathParams(id): PathParams<String>) -> Re
         ("subscription" = String, Path, description = "Subscription id"),
         ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = SubscriptionWithSecret),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = SubscriptionWithSecret)),
 )]
 pub(crate) async fn rotate(call: Call, PathParams(id): PathParams<String>, bytes: Bytes) -> Result<Response, Problem> {
     let id = find(&call, &id).await?.id;

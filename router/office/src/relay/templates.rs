@@ -14,7 +14,7 @@ use rotunda_booking::relay::{MAX_TEMPLATE, MailTemplate, RelayAnswer, RelayComma
 use rotunda_front::body::{self, invalid_field};
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
 use rotunda_front::contacts;
-use rotunda_front::problem::{Code, Issue, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_mail::{Kind, TemplateError};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::RELAYS;
@@ -156,11 +156,7 @@ fn parts_of(template: &mut MailTemplate) -> [(&'static str, &mut Option<String>)
 /// List a venue's mail templates.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/mail-templates", tag = "mail",
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 200, body = TemplateList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = TemplateList)),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let venue = find_venue(&call, &slug)?;
@@ -173,15 +169,11 @@ pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Re
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/mail-templates/{kind}/{language}", tag = "mail",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("kind" = String, Path, description = "`confirmation`, `change`, `cancellation`, `refund`, `reminder` or `all`"),
         ("language" = String, Path, description = "A language of the shop, such as `de`, or `all`"),
         ("built_in" = Option<bool>, Query, description = "Return the built-in template instead, as a start for your own"),
     ),
-    responses(
-        (status = 200, body = Template),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Template)),
 )]
 pub(crate) async fn get(
     call: Call,
@@ -204,15 +196,11 @@ pub(crate) async fn get(
 #[utoipa::path(
     put, path = "/v1/venues/{venue}/mail-templates/{kind}/{language}", tag = "mail", request_body = Parts,
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("kind" = String, Path, description = "`confirmation`, `change`, `cancellation`, `refund`, `reminder` or `all`"),
         ("language" = String, Path, description = "A language of the shop, such as `de`, or `all`"),
         ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = Template),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Template)),
 )]
 pub(crate) async fn set(
     call: Call,
@@ -241,14 +229,10 @@ pub(crate) async fn set(
 #[utoipa::path(
     delete, path = "/v1/venues/{venue}/mail-templates/{kind}/{language}", tag = "mail",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("kind" = String, Path, description = "`confirmation`, `change`, `cancellation`, `refund`, `reminder` or `all`"),
         ("language" = String, Path, description = "A language of the shop, such as `de`, or `all`"),
     ),
-    responses(
-        (status = 204, description = "The template was deleted"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The template was deleted")),
 )]
 pub(crate) async fn delete(
     call: Call,
@@ -271,11 +255,7 @@ pub(crate) async fn delete(
 /// Renders the mail about a sample order with the venue's templates. Nothing is stored or sent.
 #[utoipa::path(
     post, path = "/v1/venues/{venue}/mail-preview", tag = "mail", request_body = PreviewRequest,
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 200, body = Preview),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Preview)),
 )]
 pub(crate) async fn preview(
     call: Call,

@@ -12,7 +12,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::staff;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, query_json, unknown_venue};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{HOUR, VenueClock, unknown_zone};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_sales::catalogue::venues::venue_catalogue;
@@ -121,11 +121,7 @@ pub(crate) struct TourAtRisk<'a> {
 /// Get today's sales, the people inside, and the next slots.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/today", tag = "reports",
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 200, body = Today),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Today)),
 )]
 pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;

@@ -23,7 +23,7 @@ use rotunda_front::body;
 use rotunda_front::call::{Call, author, json, no_store};
 use rotunda_front::folded_text::folded;
 use rotunda_front::idempotency::Key;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::error::ClientError;
 use rotunda_protocol::session::{
     Basis, MAX_CLUSTER_SESSIONS, MAX_NAME, MAX_NETWORK_SESSIONS, MAX_TOKEN_NAME, MAX_VENUE_LINKS, NewSession,
@@ -107,7 +107,6 @@ impl<'a> Session<'a> {
     responses(
         (status = 201, body = Session, headers(("Set-Cookie" = String, description = "The cookie of the session"))),
         (status = 200, body = Session, description = "The session that a request without `dry_run` would open"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem> {
@@ -167,10 +166,7 @@ pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem
 #[utoipa::path(
     get, path = "/v1/session", tag = "sessions",
     params(("Rotunda-Staff" = String, Header, description = "`1`; without this header the cookie does not count")),
-    responses(
-        (status = 200, body = Session),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Session)),
 )]
 pub(crate) async fn get(call: Call) -> Result<Response, Problem> {
     call.parameters([])?;
@@ -192,10 +188,7 @@ pub(crate) async fn get(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     delete, path = "/v1/session", tag = "sessions",
     params(("Rotunda-Staff" = String, Header, description = "`1`; without this header the cookie does not count")),
-    responses(
-        (status = 204, description = "The session has ended"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The session has ended")),
 )]
 pub(crate) async fn delete(call: Call) -> Result<Response, Problem> {
     call.parameters([])?;

@@ -22,7 +22,7 @@ use rotunda_booking::ids::is_slug;
 use rotunda_front::auth::{self, RoleName};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, author, json, no_store};
-use rotunda_front::problem::{Code, Issue, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_protocol::error::ClientError;
 use rotunda_protocol::session::SessionInfo;
 use rotunda_protocol::shard_map::ShardMap;
@@ -123,10 +123,7 @@ pub(crate) struct TokenList<'a> {
 /// name.
 #[utoipa::path(
     post, path = "/v1/admin/tokens", tag = "operator", request_body = Grant,
-    responses(
-        (status = 201, body = Issued, headers(("Location" = String, description = "Path of the token"))),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 201, body = Issued, headers(("Location" = String, description = "Path of the token")))),
     security(("admin" = [])),
 )]
 pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem> {
@@ -186,10 +183,7 @@ async fn issue(
 /// List the tokens of the cluster.
 #[utoipa::path(
     get, path = "/v1/admin/tokens", tag = "operator",
-    responses(
-        (status = 200, body = TokenList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = TokenList)),
     security(("admin" = [])),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
@@ -212,10 +206,7 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     delete, path = "/v1/admin/tokens/{name}", tag = "operator",
     params(("name" = String, Path, description = "Name of the token, or `name@network`")),
-    responses(
-        (status = 200, body = Token),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Token)),
     security(("admin" = [])),
 )]
 pub(crate) async fn revoke(call: Call, PathParams(name): PathParams<String>) -> Result<Response, Problem> {

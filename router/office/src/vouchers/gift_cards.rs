@@ -13,7 +13,7 @@ use rotunda_booking::vouchers::{
 };
 use rotunda_front::call::{Applied, Call, PathParams, invalid_parameter, json, no_store};
 use rotunda_front::idempotency::Key;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::{body, paging};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::ORDERS;
@@ -186,10 +186,7 @@ impl<'a> GiftCard<'a> {
 /// has passed.
 #[utoipa::path(
     post, path = "/v1/gift-card-lookups", tag = "vouchers", request_body = TypedCode,
-    responses(
-        (status = 200, body = GiftCardBalance),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = GiftCardBalance)),
 )]
 pub(crate) async fn lookup(call: Call, bytes: Bytes) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;
@@ -203,14 +200,10 @@ pub(crate) async fn lookup(call: Call, bytes: Bytes) -> Result<Response, Problem
 #[utoipa::path(
     get, path = "/v1/admin/venues/{venue}/gift-cards", tag = "vouchers",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("limit" = Option<u32>, Query, description = "Cards on a page; default 50", minimum = 1, maximum = 200),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
     ),
-    responses(
-        (status = 200, body = GiftCardList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = GiftCardList)),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let venue = issuer(&call, &slug)?;
@@ -237,14 +230,8 @@ pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Re
 /// Get a gift card with the orders that it has paid.
 #[utoipa::path(
     get, path = "/v1/admin/venues/{venue}/gift-cards/{card}", tag = "vouchers",
-    params(
-        ("venue" = String, Path, description = "Venue id"),
-        ("card" = u64, Path, description = "Number of the card", minimum = 1),
-    ),
-    responses(
-        (status = 200, body = GiftCard),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    params(("card" = u64, Path, description = "Number of the card", minimum = 1)),
+    responses((status = 200, body = GiftCard)),
 )]
 pub(crate) async fn get(
     call: Call,
@@ -268,13 +255,9 @@ pub(crate) async fn get(
 #[utoipa::path(
     post, path = "/v1/admin/venues/{venue}/gift-cards", tag = "vouchers", request_body = IssueGiftCard,
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("Idempotency-Key" = String, Header, description = "A new UUID for each card, and the same one for its retries"),
     ),
-    responses(
-        (status = 201, body = GiftCard),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 201, body = GiftCard)),
 )]
 pub(crate) async fn issue(call: Call, PathParams(slug): PathParams<String>, bytes: Bytes) -> Result<Response, Problem> {
     let venue = issuer(&call, &slug)?;
@@ -315,14 +298,10 @@ pub(crate) async fn issue(call: Call, PathParams(slug): PathParams<String>, byte
 #[utoipa::path(
     patch, path = "/v1/admin/venues/{venue}/gift-cards/{card}", tag = "vouchers", request_body = ChangeGiftCard,
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("card" = u64, Path, description = "Number of the card", minimum = 1),
         ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries. Required with `adjust`"),
     ),
-    responses(
-        (status = 200, body = GiftCard),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = GiftCard)),
 )]
 pub(crate) async fn change(
     call: Call,

@@ -13,7 +13,7 @@ use rotunda_booking::vouchers::{
 };
 use rotunda_front::call::{Applied, Call, PathParams, invalid_parameter, json, no_store};
 use rotunda_front::idempotency::Key;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::{body, paging};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::ORDERS;
@@ -115,10 +115,7 @@ impl<'a> PromoCode<'a> {
 #[utoipa::path(
     post, path = "/v1/admin/promo-codes", tag = "vouchers", request_body = NewPromoCode,
     params(("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each code, and the same one for its retries")),
-    responses(
-        (status = 201, body = PromoCode),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 201, body = PromoCode)),
 )]
 pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;
@@ -138,10 +135,7 @@ pub(crate) async fn create(call: Call, bytes: Bytes) -> Result<Response, Problem
         ("network" = Option<String>, Query, description = "Network id. Needed only if the token is valid for several"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
     ),
-    responses(
-        (status = 200, body = PromoCodeList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = PromoCodeList)),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;
@@ -169,10 +163,7 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
         ("code" = String, Path, description = "The code"),
         ("network" = Option<String>, Query, description = "Network id. Needed only if the token is valid for several"),
     ),
-    responses(
-        (status = 200, body = PromoCode),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = PromoCode)),
 )]
 pub(crate) async fn get(call: Call, PathParams(code): PathParams<String>) -> Result<Response, Problem> {
     let (home, code) = find(&call, &code).await?;
@@ -189,10 +180,7 @@ pub(crate) async fn get(call: Call, PathParams(code): PathParams<String>) -> Res
         ("network" = Option<String>, Query, description = "Network id. Needed only if the token is valid for several"),
         ("Idempotency-Key" = Option<String>, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = PromoCode),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = PromoCode)),
 )]
 pub(crate) async fn change(
     call: Call,

@@ -13,7 +13,7 @@ use rotunda_booking::query::Answer;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, ROTUNDA_COMMIT, commit_token, json_with_weak_etag};
 use rotunda_front::idempotency::Fingerprint;
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::VenueClock;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -208,7 +208,6 @@ impl<'a> Summary<'a> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/days", tag = "catalogue",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("product" = Option<String>, Query, description = "Only slots of this product count; default: those of all products"),
         ("from" = String, Query, description = "First service day, for example `2027-01-01`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
@@ -218,7 +217,6 @@ impl<'a> Summary<'a> {
     responses(
         (status = 200, body = Days, headers(("ETag" = String, description = "Changes whenever one of the days does. Treat it as opaque"))),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn days(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

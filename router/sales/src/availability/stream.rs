@@ -22,7 +22,7 @@ use rotunda_front::limits::memory_budget::{Share, allocated};
 use rotunda_front::live::snapshot::Range;
 use rotunda_front::live::streams::{Reason, StreamPermit, count};
 use rotunda_front::live::venue::{OpenStream, View, WatchedVenue};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::state::RouterState;
 use serde::Serialize;
 use tokio::sync::watch;
@@ -96,17 +96,13 @@ pub(crate) struct StreamEvent {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/availability/stream", tag = "catalogue",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("product" = Option<String>, Query, description = "Only slots of this product"),
         ("from" = String, Query, description = "First service day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
         ("channel" = Option<String>, Query, pattern = "^(web|kiosk|counter|reseller|phone)$", description = "Sales channel; default: `counter` with a token of the staff (counter, manager, operator), otherwise `web`"),
         ("Last-Event-ID" = Option<u64>, Header, description = "`id` of the last event that the client received"),
     ),
-    responses(
-        (status = 200, body = StreamEvent, content_type = "text/event-stream"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = StreamEvent, content_type = "text/event-stream")),
 )]
 pub(crate) async fn stream(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let slot_query = SlotQuery::new(&call, call.parameters(["product", "from", "to", "channel"])?)?;

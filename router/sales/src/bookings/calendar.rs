@@ -11,7 +11,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::{Call, PathParams, no_store, query_response};
 use rotunda_front::language::Localizer;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_languages::Language;
 use rotunda_languages::calendar::{Calendar, MEDIA_TYPE, Visit};
 use rotunda_protocol::version::RELAYS;
@@ -28,10 +28,7 @@ use rotunda_protocol::version::RELAYS;
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages of the names"),
         ("Rotunda-Commit" = Option<String>, Header, description = "Commit token of an earlier response. This response shows at least that state"),
     ),
-    responses(
-        (status = 200, body = String, content_type = "text/calendar"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = String, content_type = "text/calendar")),
 )]
 pub(crate) async fn get(call: Call, PathParams(booking): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;

@@ -10,7 +10,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, no_store, raw_json};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -44,10 +44,7 @@ pub(crate) struct Rebook {
         ("booking" = String, Path, description = "Booking id"),
         ("Idempotency-Key" = String, Header, description = "A new UUID for each request, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = Rebooked),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Rebooked)),
 )]
 pub(crate) async fn rebook(
     call: Call,

@@ -5,7 +5,7 @@ use http::StatusCode;
 use rotunda_booking::catalogue::BundleDefinition;
 use rotunda_front::call::{Call, json, no_store, unavailable};
 use rotunda_front::language::Localizer;
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -90,7 +90,6 @@ impl<'a> Bundle<'a> {
         (status = 200, body = BundleList, headers(
             ("Content-Language" = String, description = "Languages of the names that have translations, separated by commas"),
         )),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {

@@ -10,7 +10,7 @@ use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json_with_weak_etag};
 use rotunda_front::idempotency::Fingerprint;
 use rotunda_front::language::Localizer;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::venue_clock::VenueClock;
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::ORDERS;
@@ -98,7 +98,6 @@ impl From<GoodKind> for GoodKindName {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/goods", tag = "catalogue",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
     ),
     responses(
@@ -106,7 +105,6 @@ impl From<GoodKind> for GoodKindName {
             ("Content-Language" = String, description = "Languages of the texts, separated by commas"),
         )),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

@@ -12,7 +12,7 @@ use rotunda_front::call::{Call, PathParams, json_with_etag, json_with_weak_etag}
 use rotunda_front::idempotency::Fingerprint;
 use rotunda_front::language::Localizer;
 use rotunda_front::paging;
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -198,7 +198,6 @@ pub(crate) struct Unit<'a> {
             ("Content-Language" = String, description = "Languages of the texts, separated by commas"),
         )),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
@@ -253,7 +252,6 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/products", tag = "catalogue",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
     ),
     responses(
@@ -261,7 +259,6 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
             ("Content-Language" = String, description = "Languages of the texts, separated by commas"),
         )),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list_of_venue(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

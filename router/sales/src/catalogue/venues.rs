@@ -13,7 +13,7 @@ use rotunda_front::catalogue_cache::CachedCatalogue;
 use rotunda_front::idempotency::Fingerprint;
 use rotunda_front::language::Localizer;
 use rotunda_front::paging;
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -190,7 +190,6 @@ pub(crate) struct OpeningHours {
             ("Content-Language" = String, description = "Languages of the texts, separated by commas"),
         )),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
@@ -239,7 +238,6 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}", tag = "catalogue",
     params(
-        ("venue" = String, Path, description = "Venue id"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
     ),
     responses(
@@ -247,7 +245,6 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
             ("Content-Language" = String, description = "Languages of the texts, separated by commas"),
         )),
         (status = 304, description = "The response has not changed since the one with the entity tag in `If-None-Match`"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {

@@ -19,7 +19,7 @@ use rotunda_booking::time::Timestamp;
 use rotunda_front::body;
 use rotunda_front::call::{Call, json};
 use rotunda_front::idempotency::Fingerprint;
-use rotunda_front::problem::{Code, Issue, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_protocol::version::WAIVERS;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -158,10 +158,7 @@ fn check_names(pointer: &str, gate: &str, device: &str) -> Option<Issue> {
 /// building is full. The name of the unit follows `Accept-Language`.
 #[utoipa::path(
     post, path = "/v1/admissions", tag = "gates", request_body = AdmitRequest,
-    responses(
-        (status = 200, body = Admission),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Admission)),
 )]
 pub(crate) async fn admit(call: Call, bytes: Bytes) -> Result<Response, Problem> {
     let request: AdmitRequest = body::read(&call.headers, &bytes)?;
@@ -221,10 +218,7 @@ pub(crate) async fn admit(call: Call, bytes: Bytes) -> Result<Response, Problem>
 /// All scans are kept.
 #[utoipa::path(
     post, path = "/v1/admissions/batch", tag = "gates", request_body = Batch,
-    responses(
-        (status = 200, body = Merged),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Merged)),
 )]
 pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem> {
     let Batch { venue, scans: sent } = body::read(&call.headers, &bytes)?;
@@ -326,10 +320,7 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
 /// nothing.
 #[utoipa::path(
     post, path = "/v1/admissions/annul", tag = "gates", request_body = Annul,
-    responses(
-        (status = 200, body = Admission),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Admission)),
 )]
 pub(crate) async fn annul(call: Call, bytes: Bytes) -> Result<Response, Problem> {
     let Annul {

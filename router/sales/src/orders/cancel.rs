@@ -12,7 +12,7 @@ use rotunda_booking::outcome::{BookingStatus, BookingView, Refusal};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::worker::Reads;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -47,7 +47,6 @@ pub(crate) struct CancelOrder {
     responses(
         (status = 200, body = Order),
         (status = 202, body = Order, description = "A museum still has to cancel its places"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn cancel(

@@ -8,7 +8,7 @@ use rotunda_booking::ids::CommandKey;
 use rotunda_booking::orders::{OrderCommand, OrderId};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 
 use super::request::ContactRequest;
 use super::view::Order;
@@ -22,10 +22,7 @@ use super::{apply, find, find_id, respond};
 #[utoipa::path(
     put, path = "/v1/orders/{order}/contact", tag = "orders", request_body = ContactRequest,
     params(("order" = String, Path, description = "Order id. Staff may also use the reference")),
-    responses(
-        (status = 200, body = Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Order)),
 )]
 pub(crate) async fn set(call: Call, PathParams(order): PathParams<String>, bytes: Bytes) -> Result<Response, Problem> {
     let ContactRequest { email, language } = body::read(&call.headers, &bytes)?;
@@ -56,10 +53,7 @@ pub(crate) async fn set(call: Call, PathParams(order): PathParams<String>, bytes
         ("order" = String, Path, description = "Order id. Staff may also use the reference"),
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have an order with the same reference"),
     ),
-    responses(
-        (status = 200, body = Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Order)),
 )]
 pub(crate) async fn erase(call: Call, PathParams(order): PathParams<String>) -> Result<Response, Problem> {
     let [venue] = call.parameters(["venue"])?;

@@ -14,7 +14,7 @@ use rotunda_booking::vouchers::Voucher;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, unavailable};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::worker::Reads;
 use rotunda_protocol::shard_map::VenueInfo;
 use serde::Serialize;
@@ -138,10 +138,7 @@ impl<'a> Debits<'a> {
 #[utoipa::path(
     post, path = "/v1/orders/{order}/gift-cards", tag = "vouchers", request_body = TypedCode,
     params(("order" = String, Path, description = "Order id")),
-    responses(
-        (status = 200, body = Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Order)),
 )]
 pub(crate) async fn gift_card(
     call: Call,
@@ -161,10 +158,7 @@ pub(crate) async fn gift_card(
 #[utoipa::path(
     post, path = "/v1/orders/{order}/promo-code", tag = "vouchers", request_body = TypedCode,
     params(("order" = String, Path, description = "Order id")),
-    responses(
-        (status = 200, body = Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Order)),
 )]
 pub(crate) async fn promo_code(
     call: Call,

@@ -9,7 +9,7 @@ use rotunda_booking::orders::OrderView;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Problem, ProblemBody};
+use rotunda_front::problem::Problem;
 
 use super::view::Order;
 use super::{apply, cluster_problem, find, read, report, respond, time_left};
@@ -25,10 +25,7 @@ use crate::bookings::{EmptyBody, too_many_held_places};
         ("order" = String, Path, description = "Order id"),
         ("Idempotency-Key" = String, Header, description = "A new UUID for each extension, and the same one for its retries"),
     ),
-    responses(
-        (status = 200, body = Order),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = Order)),
 )]
 pub(crate) async fn extend(
     call: Call,

@@ -21,7 +21,7 @@ use rotunda_front::call::{Call, json, no_store};
 use rotunda_front::contacts::address_digest;
 use rotunda_front::limits::guesses::Guess;
 use rotunda_front::metrics::QuotaKind;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::return_code::ReturnCode;
 use rotunda_protocol::version::ORDERS;
 use serde::{Deserialize, Serialize};
@@ -62,10 +62,7 @@ pub(crate) struct FoundOrder {
 /// failures of a caller, or five for a reference, the response is 429 until `Retry-After` has passed.
 #[utoipa::path(
     post, path = "/v1/order-lookups", tag = "orders", request_body = OrderLookup,
-    responses(
-        (status = 200, body = FoundOrder),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = FoundOrder)),
 )]
 pub(crate) async fn lookup(call: Call, bytes: Bytes) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;

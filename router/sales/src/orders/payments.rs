@@ -11,7 +11,7 @@ use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json, no_store, unavailable};
 use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::limits::rate_limit::spend_on_payment;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::WebhookError;
 use rotunda_payments::return_code::{self, PLACEHOLDER};
 use rotunda_payments::worker::{Reads, WebhookProblem};
@@ -85,10 +85,7 @@ pub(crate) struct BegunPayment<'a> {
         ("order" = String, Path, description = "Order id"),
         ("Idempotency-Key" = String, Header, description = "A new UUID for each payment, and the same one for its retries"),
     ),
-    responses(
-        (status = 201, body = BegunPayment),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 201, body = BegunPayment)),
 )]
 pub(crate) async fn begin(
     call: Call,
@@ -235,7 +232,6 @@ fn provider_unavailable() -> Problem {
     responses(
         (status = 200, body = super::view::Order, description = "The tickets are valid"),
         (status = 202, body = super::view::Order, description = "The payment is being processed"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn confirm(
@@ -294,10 +290,7 @@ pub(crate) async fn confirm(
     post, path = "/v1/payment-webhooks/{provider}", tag = "orders",
     request_body(content = String, content_type = "application/json", description = "An event of the provider"),
     params(("provider" = String, Path, description = "Name of the payment provider in the router's settings")),
-    responses(
-        (status = 200, description = "Accepted"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "Accepted")),
 )]
 pub(crate) async fn webhook(
     call: Call,

@@ -14,7 +14,7 @@ use rotunda_booking::outcome::Outcome;
 use rotunda_front::body;
 use rotunda_front::call::{Call, json, no_store};
 use rotunda_front::idempotency::Key;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::worker::Reads;
 use rotunda_protocol::version::ORDERS;
 use serde_json::json;
@@ -39,7 +39,6 @@ use crate::bookings::{explain_reused_key, too_many_held_places};
         (status = 201, body = Order, description = "The places are held until `expires_at`", headers(
             ("Location" = String, description = "Path of the order"),
         )),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn place(call: Call, bytes: Bytes) -> Result<Response, Problem> {

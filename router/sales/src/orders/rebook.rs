@@ -14,7 +14,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json, no_store, unexpected_outcome};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::worker::Reads;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -73,7 +73,6 @@ pub(crate) enum RebookedOrder<'a> {
     responses(
         (status = 200, body = RebookedOrder),
         (status = 202, body = Order, description = "The museum still has to exchange the places"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn rebook(

@@ -16,7 +16,7 @@ use http::header::CONTENT_TYPE;
 use rotunda_front::auth;
 use rotunda_front::call::{Call, PathParams, no_store};
 use rotunda_front::live::streams::{Reason, StreamPermit, count};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_sales::availability::stream::too_many_streams;
 use serde_json::json;
@@ -51,11 +51,7 @@ pub(crate) struct TodayEvent {
 /// did not respond. A comment is sent every 15 seconds.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/today/stream", tag = "reports",
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 200, body = TodayEvent, content_type = "text/event-stream"),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = TodayEvent, content_type = "text/event-stream")),
 )]
 pub(crate) async fn stream(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     let venue = staff_queries::venue(&call, &slug)?;

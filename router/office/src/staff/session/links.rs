@@ -14,7 +14,7 @@ use rotunda_booking::command::Role;
 use rotunda_front::auth::session::cookie_digest;
 use rotunda_front::call::{Call, PathParams, author, hex, json, no_store};
 use rotunda_front::idempotency::Key;
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_front::{auth, body};
 use rotunda_protocol::session::{Basis, Link, MAX_LABEL, NewSession, SessionChange};
 use rotunda_protocol::shard_map::ShardMap;
@@ -77,11 +77,7 @@ pub(crate) struct SignInLink<'a> {
 /// cluster version 7.
 #[utoipa::path(
     post, path = "/v1/admin/venues/{venue}/sign-in-links", tag = "sessions", request_body = Invitation,
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 201, body = SignInLink),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 201, body = SignInLink)),
     security(("admin" = [])),
 )]
 pub(crate) async fn create(

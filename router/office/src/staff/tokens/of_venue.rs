@@ -10,7 +10,7 @@ use http::StatusCode;
 use rotunda_booking::command::Role;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, author, json, no_store};
-use rotunda_front::problem::{Code, Problem, ProblemBody};
+use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::{ShardMap, VenueInfo};
 use rotunda_protocol::token::{Holder, plain_name};
 use serde::{Deserialize, Serialize};
@@ -70,11 +70,7 @@ pub(crate) struct StaffList<'a> {
 /// List the tokens and sign-in links of a venue.
 #[utoipa::path(
     get, path = "/v1/admin/venues/{venue}/staff", tag = "sessions",
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 200, body = StaffList),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, body = StaffList)),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     call.parameters([])?;
@@ -97,11 +93,7 @@ pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Re
 /// issue tokens, because they would outlast it.
 #[utoipa::path(
     post, path = "/v1/admin/venues/{venue}/staff", tag = "sessions", request_body = NewStaff,
-    params(("venue" = String, Path, description = "Venue id")),
-    responses(
-        (status = 201, body = StaffMember),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    responses((status = 201, body = StaffMember)),
 )]
 pub(crate) async fn create(
     call: Call,
@@ -140,14 +132,8 @@ pub(crate) async fn create(
 /// A revoked token is no longer one of the venue's, so a retry gets 404.
 #[utoipa::path(
     delete, path = "/v1/admin/venues/{venue}/staff/{name}", tag = "sessions",
-    params(
-        ("venue" = String, Path, description = "Venue id"),
-        ("name" = String, Path, description = "Name of the token"),
-    ),
-    responses(
-        (status = 200, body = StaffMember),
-        (status = "default", body = ProblemBody, content_type = "application/problem+json"),
-    ),
+    params(("name" = String, Path, description = "Name of the token")),
+    responses((status = 200, body = StaffMember)),
 )]
 pub(crate) async fn revoke(
     call: Call,
