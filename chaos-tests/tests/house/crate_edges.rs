@@ -308,9 +308,13 @@ const BOOKING_DEPENDENCIES: &[&str] = &[
     "jiff",
     "rotunda-booking-derive",
     "rotunda-mutant",
+    // Only for the description of a catalogue (see `names`).
+    "serde",
     "sha2",
     "smallvec",
     "thiserror",
+    // Like serde.
+    "utoipa",
     "xxhash-rust",
 ];
 

@@ -30,6 +30,18 @@ const RULES: &[Rule] = &[
         reason: "only the storage engine uses RocksDB",
     },
     Rule {
+        word: "serde",
+        within: BOOKING,
+        allowed: &["node/booking/src/catalogue/description"],
+        reason: "only a catalogue file is read with serde; stored and sent bytes have layouts of their own",
+    },
+    Rule {
+        word: "utoipa",
+        within: BOOKING,
+        allowed: &["node/booking/src/catalogue/description"],
+        reason: "the API has JSON types of its own, except for the catalogue file",
+    },
+    Rule {
         word: "serde_json",
         within: EVERYWHERE,
         // Manifests of backups are JSON for people and programs. Raft memberships are stored as JSON inside a

@@ -12,7 +12,6 @@ mod check;
 mod describe;
 mod edit;
 pub(crate) mod export;
-mod file;
 mod import;
 mod part;
 mod preview;
@@ -22,7 +21,9 @@ mod texts;
 use axum::body::Bytes;
 use axum::response::Response;
 use http::header::ETAG;
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{
+    GoodDescription, ProductDescription, UnitDescription, VenueDefinition, VenueDescription,
+};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_front::call::{Call, PathParams, header_value, unknown_venue};
 use rotunda_front::problem::Problem;
@@ -33,7 +34,6 @@ use utoipa_axum::routes;
 
 use self::edit::{Edited, edit};
 use self::export::FileFormat;
-use self::file::{Good, Product, Unit, Venue};
 use self::part::{Change, Part};
 use self::regions::with_region;
 use crate::staff_queries;
@@ -85,7 +85,7 @@ fn with_etag(mut response: Response, revision: u64) -> Response {
         ("format" = Option<String>, Query, pattern = "^(json|yaml)$", description = "`json` or `yaml`; default: `json`"),
     ),
     responses(
-        (status = 200, content((Venue = "application/json"), (String = "application/yaml")),
+        (status = 200, content((VenueDescription = "application/json"), (String = "application/yaml")),
             headers(("ETag" = String, description = "Revision of the catalogue"))),
     ),
 )]
@@ -157,7 +157,7 @@ edit! {
 
 edit! {
     /// Add or replace a product.
-    put_product put "/v1/admin/venues/{venue}/catalogue/products/{product}" [content = Product],
+    put_product put "/v1/admin/venues/{venue}/catalogue/products/{product}" [content = ProductDescription],
     (product "product" "Product id") => Part::Product(product), put
 }
 
@@ -175,7 +175,7 @@ edit! {
 
 edit! {
     /// Add or replace a ticket type.
-    put_unit put "/v1/admin/venues/{venue}/catalogue/products/{product}/units/{unit}" [content = Unit],
+    put_unit put "/v1/admin/venues/{venue}/catalogue/products/{product}/units/{unit}" [content = UnitDescription],
     (product "product" "Product id", unit "unit" "Unit id") => Part::Unit { product, unit }, put
 }
 
@@ -193,7 +193,7 @@ edit! {
 
 edit! {
     /// Add or replace a good.
-    put_good put "/v1/admin/venues/{venue}/catalogue/goods/{good}" [content = Good],
+    put_good put "/v1/admin/venues/{venue}/catalogue/goods/{good}" [content = GoodDescription],
     (good "good" "Good id") => Part::Good(good), put
 }
 

@@ -1,48 +1,76 @@
-//! The catalogue as people write it: the fields of the file under their own names, without checks or defaults.
+//! The catalogue as people write it: the format of a catalogue file, without checks or defaults. The router and tests
+//! deserialize these types from YAML or JSON; this crate has no parser.
 //!
 //! Dates and times are texts, and numbers are wide and signed, so that invalid ones reach [`super::validate()`] and are
-//! reported together with all other problems. This crate knows no file format: the router and tests deserialize a file
-//! into types of their own and convert them to these.
+//! reported together with all other problems. Regions are not validated here: the router passes them to the meta group.
+//! A *unit* is one item of a ticket type, and may admit several persons.
+//!
+//! The doc comments are the descriptions in the router's OpenAPI document. `expecting` names a type in the errors that
+//! the API returns, and the order of the fields is the order in which those errors list them.
 
-/// The description of a museum network.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#![allow(missing_docs, reason = "some types have no description in the OpenAPI document")]
+
+mod translations;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Deserializer};
+use utoipa::ToSchema;
+
+pub use self::translations::TranslationDescription;
+use self::translations::{BundleTranslation, PriceRuleTranslation, Translation, VenueTranslation, by_language};
+
+/// A network's catalogue.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct NetworkFile")]
+#[schema(as = NetworkFile)]
 pub struct NetworkDescription {
-    /// `network`: settings for all venues.
+    /// Settings for all venues.
     pub network: NetworkHeader,
-    /// The venues.
+    /// The venues, at most 1,000.
     pub venues: Vec<VenueDescription>,
-    /// The bundles.
+    /// Offers that cover several venues.
+    #[serde(default)]
     pub bundles: Vec<BundleDescription>,
 }
 
-/// Settings for all venues.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Header")]
+#[schema(as = NetworkFileHeader)]
 pub struct NetworkHeader {
     /// Network id.
     pub id: String,
     /// Display name.
     pub name: String,
-    /// Language of untranslated texts, as a BCP 47 tag (`en`), unless a venue has its own.
+    /// Language of all texts except translations, as a BCP 47 tag. A venue can have another one.
+    #[schema(example = "en")]
     pub language: Option<String>,
-    /// Default duration of a hold, in minutes; 10 if omitted.
+    /// Duration of a hold in minutes, unless a product has its own. Default: 10.
     pub hold_minutes: Option<i64>,
-    /// Default maximum number of units of one product in one booking; 20 if omitted. A *unit* is one item of a ticket
-    /// type, and may admit several persons.
+    /// Maximum number of units in one booking, unless a product has its own. Default: 20.
     pub max_units_per_booking: Option<i64>,
-    /// Default links to legal texts.
+    /// Links to legal texts, unless a venue has its own.
+    #[serde(default, deserialize_with = "null_as_default")]
+    #[schema(value_type = Option<LinksDescription>)]
     pub links: LinksDescription,
-    /// Default origins of the sites that may embed the shop.
+    /// Origins of the sites that may embed the shop, unless a venue has its own; at most 20. For example
+    /// `https://museum.example` or `https://*.museum.example`.
     pub embed_origins: Option<Vec<String>>,
-    /// Default seller.
+    /// The seller that invoices name, unless a venue has its own.
     pub seller: Option<SellerDescription>,
+    /// Home region, unless a venue has its own.
+    #[schema(example = "eu-west-1")]
+    pub region: Option<String>,
 }
 
-/// The seller that invoices name.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// The seller that invoices name. A venue that has one issues invoices and credit notes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Seller")]
+#[schema(as = NetworkFileSeller)]
 pub struct SellerDescription {
     /// Legal name.
     pub name: String,
-    /// Postal address.
+    /// Postal address, at most 300 characters. It may have several lines.
     pub address: String,
     /// VAT or tax number.
     pub tax_id: String,
@@ -50,20 +78,27 @@ pub struct SellerDescription {
     pub register: Option<String>,
     /// Mail address for questions about invoices.
     pub email: Option<String>,
-    /// Text at the foot of every document.
+    /// Text at the foot of every document, at most 500 characters.
     pub footer: Option<String>,
-    /// Prefix of the documents' numbers; the venue's id in capitals if omitted.
+    /// Prefix of the documents' numbers: letters, digits and hyphens. Venues with the same `tax_id` need different
+    /// ones. Default: the venue's id in capitals.
+    #[schema(example = "TIDES")]
     pub series: Option<String>,
     /// Why no tax is charged, for documents with a rate of 0.
     pub tax_note: Option<String>,
-    /// Whether the law demands a certified till; follows from the venue's time zone if omitted.
+    /// Whether the law demands a certified till. The documents then say that they are no fiscal invoices. Default:
+    /// `true` in the time zones of some countries with such a law, among them Portugal.
     pub certified_till: Option<bool>,
-    /// Account numbers for the journal, as (purpose, account), in any order.
+    /// Account numbers for the journal, by purpose, for example `sales: "4400"`.
+    #[serde(default, deserialize_with = "pairs")]
+    #[schema(value_type = BTreeMap<String, String>)]
     pub accounts: Vec<(String, String)>,
 }
 
-/// URLs of legal texts.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// Links to legal texts, as `http` or `https` URLs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Links")]
+#[schema(as = NetworkFileLinks)]
 pub struct LinksDescription {
     /// Terms of sale.
     pub terms: Option<String>,
@@ -73,72 +108,96 @@ pub struct LinksDescription {
     pub imprint: Option<String>,
 }
 
-/// A venue's colours, and either a pattern or a picture.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// A venue's colours, and either `pattern` or `picture`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Theme")]
+#[schema(as = NetworkFileTheme)]
 pub struct ThemeDescription {
-    /// The main colour, such as `#0f5a78`.
+    /// The main colour, as six or three hexadecimal digits. Its contrast to white must be at least 4.5. In YAML it
+    /// needs quotes.
+    #[serde(deserialize_with = "null_as_default")]
+    #[schema(example = "#0f5a78")]
     pub colour: String,
-    /// The light accent of dark mode; derived from `colour` if omitted.
+    /// The light accent of dark mode. Its contrast to the shop's dark backgrounds must be at least 4.5. Default:
+    /// derived from `colour`.
+    #[serde(default, deserialize_with = "null_as_empty")]
+    #[schema(nullable = false, example = "#7cc7ea")]
     pub dark_colour: Option<String>,
-    /// One of [`super::PATTERNS`].
+    /// `looms`, `concreto`, `tides`, `azulejo`, `rift`, `dhow`, `stupa`, `paper`, `reef` or `albatross`.
     pub pattern: Option<String>,
-    /// URL of an image.
+    /// The `https` URL of an image.
     pub picture: Option<String>,
 }
 
-/// One venue.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Venue")]
+#[schema(as = NetworkFileVenue)]
 pub struct VenueDescription {
     /// Venue id.
     pub id: String,
     /// Display name.
     pub name: String,
-    /// Language of the venue's texts and those of its products; the network's if omitted.
+    /// Language of the texts of the venue and its products. Default: the network's.
     pub language: Option<String>,
-    /// Description for visitors, of a few lines.
+    /// Description for visitors.
     pub description: Option<String>,
-    /// Name and description in other languages.
+    /// Translations, by BCP 47 language tag.
+    #[serde(default, deserialize_with = "by_language::<_, VenueTranslation>")]
+    #[schema(value_type = BTreeMap<String, VenueTranslation>)]
     pub translations: Vec<TranslationDescription>,
     /// City.
     pub city: String,
-    /// Time zone, as an IANA name, such as `Europe/Lisbon`.
+    /// Home region, as nodes have it in `--region`; case does not matter. A new venue gets a shard that runs there, and
+    /// stays in that shard. Only an import changes the region. Default: the network's; empty for none.
+    #[schema(example = "eu-west-1")]
+    pub region: Option<String>,
+    /// IANA time zone, for example `Europe/Lisbon`.
     pub time_zone: String,
-    /// Currency, as an ISO 4217 code, such as `EUR`.
+    /// ISO 4217 code, for example `EUR`.
     pub currency: String,
-    /// Tax included in prices, in basis points: 600 are 6 %.
+    /// Tax rate in hundredths of a percent. Prices include the tax.
     pub tax_basis_points: i64,
     /// Maximum number of people in the building at once, over all products.
     pub building_capacity: i64,
-    /// Whether tickets are scanned at the exits.
+    /// Whether the gates scan visitors who leave. If `false`, visitors with a ticket for re-entry may come back without
+    /// a scanned exit, and the number of people inside is estimated: a visit counts for one or two hours. If missing,
+    /// the number is estimated in the same way, but nobody is admitted twice without a scanned exit.
     pub exits_scanned: Option<bool>,
-    /// For this many minutes after a sale, staff may cancel it even if its slot has begun; 15 if omitted.
+    /// Minutes after a sale in which staff may cancel it, even after its slot has begun. Default: 15.
     pub void_minutes: Option<i64>,
-    /// Whether visitors must pay before they get tickets: `required` or `optional`; `optional` if omitted.
+    /// `required`: visitors must pay before they get tickets. `optional`: whoever holds places may confirm them.
+    /// Default: `optional`.
     pub payment: Option<String>,
-    /// Minutes for which an order holds its places while the buyer pays; 30 if omitted.
+    /// Minutes for which an order holds its places while the buyer pays. Default: 30.
     pub checkout_minutes: Option<i64>,
-    /// Postal address.
+    /// Postal address, at most 300 characters. It may have several lines.
     pub address: Option<String>,
-    /// Colours and artwork in shops.
+    /// Colours and artwork in the shop.
     pub theme: Option<ThemeDescription>,
-    /// Links to legal texts; the network's for each one that is omitted.
+    /// Links to legal texts. Default for each one: the network's.
+    #[serde(default, deserialize_with = "null_as_default")]
+    #[schema(value_type = Option<LinksDescription>)]
     pub links: LinksDescription,
-    /// Origins of the sites that may embed the shop; the network's if omitted.
+    /// Origins of the sites that may embed the shop; at most 20, and empty for none. Default: the network's.
     pub embed_origins: Option<Vec<String>>,
-    /// Weekly opening hours.
+    /// Weekly opening hours. Empty for a closed venue.
     pub opening: Vec<OpeningDescription>,
-    /// Days without opening, such as `2026-12-25`.
+    /// Days on which the venue is closed, for example `2026-12-25`.
+    #[serde(default)]
     pub closed: Vec<String>,
-    /// Products.
+    /// The products.
     pub products: Vec<ProductDescription>,
-    /// What the venue sells without a slot.
+    /// Items, donations and gift cards, at most 200.
+    #[serde(default)]
     pub goods: Vec<GoodDescription>,
-    /// The seller that invoices name; the network's if omitted.
+    /// The seller that invoices name. Default: the network's.
     pub seller: Option<SellerDescription>,
 }
 
-/// An item, a donation or a gift card. Amounts are in minor units, tax included.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// Something that is sold without a slot. Amounts are in minor units of the currency, tax included.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Good")]
+#[schema(as = NetworkFileGood)]
 pub struct GoodDescription {
     /// Good id.
     pub id: String,
@@ -146,200 +205,227 @@ pub struct GoodDescription {
     pub name: String,
     /// Description for visitors.
     pub description: Option<String>,
-    /// Name and description in other languages.
+    /// Translations, by BCP 47 language tag.
+    #[serde(default, deserialize_with = "by_language::<_, Translation>")]
+    #[schema(value_type = BTreeMap<String, Translation>)]
     pub translations: Vec<TranslationDescription>,
-    /// `item`, `donation` or `gift_card`; `item` if omitted.
+    /// `item`, `donation` or `gift_card`. Default: `item`.
     pub kind: Option<String>,
-    /// The fixed price. An item needs one; for other kinds, the buyer names the amount if it is omitted.
+    /// The fixed price. An item needs one. For a donation or gift card without one, the buyer names the amount.
     pub price: Option<i64>,
-    /// The smallest amount that the buyer may name; one major unit if omitted.
+    /// The smallest amount that the buyer may name. Default: one major unit, such as 1 euro.
     pub min_amount: Option<i64>,
-    /// The largest amount that the buyer may name; a million minor units if omitted.
+    /// The largest amount that the buyer may name. Default: a million minor units, such as 10,000 euros.
     pub max_amount: Option<i64>,
-    /// Amounts that a shop offers.
+    /// Amounts that the shop offers, at most 8.
+    #[serde(default)]
     pub suggested: Vec<i64>,
-    /// Tax included in the price, in basis points; if omitted, the venue's for an item and 0 for a donation.
+    /// Tax rate in hundredths of a percent. Default: the venue's for an item, 0 for a donation. A gift card has none.
     pub tax_basis_points: Option<i64>,
-    /// Maximum quantity in one booking; 20 if omitted.
+    /// Maximum quantity in one booking. Default: 20.
     pub max_quantity: Option<i64>,
-    /// Whether visitors can buy it themselves; yes if omitted.
+    /// Whether visitors can buy it themselves. If `false`, only staff sell it. Default: `true`.
     pub online: Option<bool>,
-    /// Months for which a gift card is valid; it does not expire if omitted.
+    /// Months for which a gift card is valid. Default: it does not expire.
     pub valid_months: Option<i64>,
 }
 
-/// A translation. In the file, the language is the key.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TranslationDescription {
-    /// Language, as a BCP 47 tag, such as `pt-BR`.
-    pub language: String,
-    /// Translated name; if omitted, the untranslated name is shown.
-    pub name: Option<String>,
-    /// Translated description; if omitted, the untranslated description is shown.
-    pub description: Option<String>,
-    /// Translated city, which only a venue has; if omitted, the untranslated city is shown.
-    pub city: Option<String>,
-}
-
-/// Opening hours on some weekdays.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Opening")]
+#[schema(as = NetworkFileOpening)]
 pub struct OpeningDescription {
     /// Weekdays: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`.
     pub days: Vec<String>,
-    /// Opening time, such as `10:00`.
+    /// Opening time, for example `10:00`.
     pub from: String,
-    /// Closing time, up to `24:00`. If not after `from`, it is on the next day.
+    /// Closing time, up to `24:00`. If it is not later than `from`, it is on the next day.
     pub to: String,
 }
 
-/// One product.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Product")]
+#[schema(as = NetworkFileProduct)]
 pub struct ProductDescription {
     /// Product id.
     pub id: String,
     /// Display name.
     pub name: String,
-    /// Description for visitors, of a few lines.
+    /// Description for visitors.
     pub description: Option<String>,
-    /// Name and description in other languages.
+    /// Translations, by BCP 47 language tag.
+    #[serde(default, deserialize_with = "by_language::<_, Translation>")]
+    #[schema(value_type = BTreeMap<String, Translation>)]
     pub translations: Vec<TranslationDescription>,
-    /// Kind of product: `timed`, `guided`, `group` or `day`.
+    /// `timed` (time slots), `guided` (tours with a guide), `group` (groups such as schools) or `day` (day passes).
     pub kind: String,
     /// Minutes from the start of one slot to the next; not for `day`.
     pub slot_minutes: Option<i64>,
-    /// Minutes that a visitor occupies the building; not for `day`.
+    /// Minutes that a visitor stays in the building; not for `day`.
     pub visit_minutes: Option<i64>,
-    /// Places of each slot; not for `day`.
+    /// Places per slot; not for `day`.
     pub capacity_per_slot: Option<i64>,
-    /// Places of each day; only for `day`.
+    /// Places per day; only for `day`.
     pub capacity_per_day: Option<i64>,
-    /// The last slot starts at least this many minutes before closing, and a day pass admits visitors until this many
-    /// minutes before closing.
+    /// The last slot starts at least this many minutes before closing.
+    // A day pass admits visitors until then.
     pub last_entry_before_close_minutes: Option<i64>,
-    /// Start of sales, in the venue's local time, such as `2027-01-15T10:00`; on sale immediately if omitted.
+    /// Start of sales in the venue's local time, for example `2027-01-15T10:00`.
     pub on_sale: Option<String>,
-    /// How many service days are on sale, including today; 90 if omitted.
+    /// Number of days that can be booked ahead, today included; at most 366. Default: 90.
     pub book_ahead_days: Option<i64>,
-    /// Duration of a hold, in minutes; the network's if omitted.
+    /// Duration of a hold in minutes. Default: the network's.
     pub hold_minutes: Option<i64>,
-    /// Minimum number of units of this product in one booking; 1 if omitted.
+    /// Minimum number of units in one booking. Default: 1.
     pub min_units_per_booking: Option<i64>,
-    /// Maximum number of units of this product in one booking; the network's if omitted.
+    /// Maximum number of units in one booking. Default: the network's.
     pub max_units_per_booking: Option<i64>,
-    /// Minimum number of visitors of a tour, which is cancelled otherwise; only for `guided`.
+    /// Minimum number of visitors of a tour. A tour with fewer is cancelled at its cutoff. Only for `guided`.
     pub min_to_run: Option<i64>,
-    /// How many minutes before its start it is decided whether a tour takes place (the cutoff); 60 if omitted; only
-    /// with `min_to_run`.
+    /// Minutes from the cutoff to the start of a tour; only with `min_to_run`. Default: 60.
     pub cutoff_minutes: Option<i64>,
     /// Maximum number of simultaneous tours; only for `guided`.
     pub guides: Option<i64>,
-    /// Whether visitors may leave and come back with the same ticket; no if omitted.
+    /// Whether visitors may leave and come back with the same ticket. Default: `false`.
     pub re_entry: Option<bool>,
-    /// Gates admit visitors this many minutes before the start; 15 if omitted.
+    /// Gates admit visitors this many minutes before the start of their slot. Default: 15.
     pub early_entry_minutes: Option<i64>,
-    /// Ticket types.
+    /// The ticket types.
     pub units: Vec<UnitDescription>,
-    /// Tax included in the product's prices, in basis points; the venue's if omitted.
+    /// Tax rate in hundredths of a percent. Default: the venue's.
     pub tax_basis_points: Option<i64>,
-    /// Price rules. All that match add up.
+    /// Price rules, at most 50. All that match a slot add up.
+    #[serde(default)]
     pub price_rules: Vec<PriceRuleDescription>,
 }
 
-/// A price rule. An omitted condition always holds.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// Raises or lowers the prices of the slots that meet all its conditions. Dates and times are those of the slot's
+/// start, in the venue's time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct PriceRule")]
+#[schema(as = NetworkFilePriceRule)]
 pub struct PriceRuleDescription {
-    /// Display name, such as "Early bird".
+    /// Display name.
+    #[schema(example = "Early bird")]
     pub name: Option<String>,
-    /// The name in other languages.
+    /// Translations of the name, by BCP 47 language tag.
+    #[serde(default, deserialize_with = "by_language::<_, PriceRuleTranslation>")]
+    #[schema(value_type = BTreeMap<String, PriceRuleTranslation>)]
     pub translations: Vec<TranslationDescription>,
-    /// Weekdays of the slot's start: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`.
+    /// Weekdays: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`. Default: all.
     pub days: Option<Vec<String>>,
-    /// The slot starts at this local time or later, such as `11:00`.
+    /// The slot starts at this time or later, for example `11:00`. Not for a product of kind `day`.
     pub from: Option<String>,
-    /// The slot starts before this local time, up to `24:00`.
+    /// The slot starts before this time, up to `24:00`. If it is earlier than `from`, the span contains midnight.
     pub to: Option<String>,
-    /// The slot starts on this date or later, such as `2027-07-01`.
+    /// The slot starts on this date or later, for example `2027-07-01`.
     pub first_day: Option<String>,
     /// The slot starts on this date or earlier.
     pub last_day: Option<String>,
-    /// The sale is at least this many days before the slot's date.
+    /// The sale is at least this many calendar days before the slot.
     pub min_days_ahead: Option<i64>,
-    /// The sale is at most this many days before the slot's date; 0 is the same day.
+    /// The sale is at most this many calendar days before the slot; 0 is the same day.
     pub max_days_ahead: Option<i64>,
-    /// At least this share of the slot's places is confirmed, in basis points.
+    /// At least this share of the slot's places is confirmed, in hundredths of a percent. Holds do not count.
     pub min_sold_basis_points: Option<i64>,
-    /// The change, in basis points of a unit's list price: -1000 is 10 % less.
+    /// The change, in hundredths of a percent of each unit's `price`: -1000 is 10 % less.
     pub basis_points: i64,
 }
 
-/// A ticket type.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Unit")]
+#[schema(as = NetworkFileUnit)]
 pub struct UnitDescription {
     /// Unit id.
     pub id: String,
-    /// Display name; if omitted, shops show their own name for the type.
+    /// Display name. Without one, shops show their own name for the type.
     pub name: Option<String>,
     /// Description for visitors.
     pub description: Option<String>,
-    /// Name and description in other languages.
+    /// Translations, by BCP 47 language tag.
+    #[serde(default, deserialize_with = "by_language::<_, Translation>")]
+    #[schema(value_type = BTreeMap<String, Translation>)]
     pub translations: Vec<TranslationDescription>,
-    /// `type` in the file; a type of the resellers' standard (OCTO), such as `ADULT`.
+    /// Type in the resellers' standard (OCTO), for example `ADULT`.
+    #[serde(rename = "type")]
     pub kind: String,
-    /// List price in minor units, tax included.
+    /// Price in minor units of the currency, tax included, before price rules.
     pub price: i64,
     /// Price rules do not lower the price below this.
     pub min_price: Option<i64>,
     /// Price rules do not raise the price above this.
     pub max_price: Option<i64>,
-    /// Number of persons that one unit admits; 1 if omitted.
+    /// Number of people that one unit admits. Default: 1.
     pub pax: Option<i64>,
-    /// Minimum age in years.
+    /// Minimum age in years. Shown to visitors and checked by staff.
     pub min_age: Option<i64>,
-    /// Maximum age in years.
+    /// Maximum age in years. Shown to visitors and checked by staff.
     pub max_age: Option<i64>,
-    /// The booking must contain at least one of these units of the same product for the same slot.
+    /// Ids of units of this product, of which at least one must be booked for the same slot.
+    #[serde(default)]
     pub accompanied_by: Vec<String>,
     /// Maximum quantity in one booking.
     pub max_quantity: Option<i64>,
-    /// Kind of claim that the visitor must show, such as `membership`.
+    /// Kind of claim that the visitor must prove, for example `membership`.
     pub requires: Option<String>,
-    /// Whether staff check an identity card; no if omitted.
+    /// Whether staff check an identity card. Default: `false`.
     pub id_required: Option<bool>,
 }
 
-/// An offer that covers several venues.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Bundle")]
+#[schema(as = NetworkFileBundle)]
 pub struct BundleDescription {
     /// Bundle id.
     pub id: String,
     /// Display name.
     pub name: String,
-    /// Translations of the name, which is in the network's language.
+    /// Translations of the name, by BCP 47 language tag. The name itself is in the network's language.
+    #[serde(default, deserialize_with = "by_language::<_, BundleTranslation>")]
+    #[schema(value_type = BTreeMap<String, BundleTranslation>)]
     pub translations: Vec<TranslationDescription>,
-    /// The bundled products.
+    /// The products in the bundle.
     pub legs: Vec<LegDescription>,
-    /// Ticket types and prices.
+    /// Ticket types of the bundle.
     pub units: Vec<BundleUnitDescription>,
-    /// Currency, as an ISO 4217 code.
+    /// ISO 4217 code.
     pub currency: String,
 }
 
-/// One part of a bundle: a product of one venue.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Leg")]
+#[schema(as = NetworkFileLeg)]
 pub struct LegDescription {
     /// Venue id.
     pub venue: String,
-    /// Product id within the venue.
+    /// Product id.
     pub product: String,
 }
 
-/// A ticket type of a bundle.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct BundleUnit")]
+#[schema(as = NetworkFileBundleUnit)]
 pub struct BundleUnitDescription {
     /// Unit id within the bundle.
     pub id: String,
-    /// The corresponding unit at each venue: (venue id, unit id), in any order.
+    /// Unit id for each venue id.
+    #[serde(deserialize_with = "pairs")]
+    #[schema(value_type = BTreeMap<String, String>)]
     pub legs: Vec<(String, String)>,
-    /// Price for all legs together, in minor units of the bundle's currency, tax included.
+    /// Price of all products together, in minor units of the bundle's currency, tax included.
     pub price: i64,
+}
+
+/// Reads a map as its entries, sorted by key.
+fn pairs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<(String, String)>, D::Error> {
+    Ok(BTreeMap::deserialize(deserializer)?.into_iter().collect())
+}
+
+/// In YAML, `colour: #0f5a78` is a null and a comment. As an empty text it reaches validation, which explains that.
+fn null_as_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(deserializer: D) -> Result<T, D::Error> {
+    Ok(Option::deserialize(deserializer)?.unwrap_or_default())
+}
+
+/// Like [`null_as_default`], for a text that may be omitted.
+fn null_as_empty<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    null_as_default(deserializer).map(Some)
 }

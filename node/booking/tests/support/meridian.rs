@@ -1,12 +1,7 @@
 //! The demo network in `deploy/config/meridian.yaml`, for tests that need realistic input.
-//!
-//! This crate knows no file format. The router does, and its types for the file are reused here.
 
 #![allow(dead_code, reason = "each test that includes this uses a part of it")]
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test may panic")]
-
-#[path = "../../../../router/office/src/catalogue/file.rs"]
-mod file;
 
 use rotunda_booking::catalogue::{NetworkDefinition, NetworkDescription, ProductDefinition, VenueDefinition, validate};
 
@@ -43,7 +38,5 @@ pub(crate) fn product<'a>(venue: &'a VenueDefinition, slug: &str) -> &'a Product
 
 /// Deserializes a network file without validating it.
 pub(crate) fn read(yaml: &str) -> NetworkDescription {
-    serde_saphyr::from_str::<file::NetworkFile>(yaml)
-        .expect("the file describes a network")
-        .into()
+    serde_saphyr::from_str(yaml).expect("the file describes a network")
 }

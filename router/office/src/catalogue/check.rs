@@ -1,12 +1,11 @@
 //! Turns an edited venue into a definition, with the validation of an import and the checks that only an edit needs.
 
-use rotunda_booking::catalogue::{self, ProductDefinition, VenueDefinition};
+use rotunda_booking::catalogue::{self, NetworkDescription, ProductDefinition, VenueDefinition};
 use rotunda_booking::command::Role;
 use rotunda_front::body::{pointer, without_rust_types};
 use rotunda_front::problem::{Code, Issue, Problem};
 use serde_json::{Value, json};
 
-use super::file::NetworkFile;
 use super::{changes, texts};
 
 /// The fields of a venue that only operators may change. They decide where money goes, what invoices say, and which
@@ -61,11 +60,10 @@ pub(super) fn definition(
         },
         "venues": [edited],
     });
-    let file: NetworkFile = serde_path_to_error::deserialize(file).map_err(|error| {
+    let mut description: NetworkDescription = serde_path_to_error::deserialize(file).map_err(|error| {
         let detail = without_rust_types(&error.inner().to_string());
         invalid(Code::InvalidBody, vec![issue(&pointer(error.path()), detail)])
     })?;
-    let mut description = file.into();
     texts::normalize(&mut description);
     let network = catalogue::validate(&description).map_err(|problems| {
         let issues = problems

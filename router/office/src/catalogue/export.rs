@@ -7,7 +7,7 @@ use axum::response::Response;
 use futures::{FutureExt, Stream, StreamExt, TryStreamExt, stream};
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{NetworkDescription, VenueDefinition};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_front::app::NETWORK_BODY_LIMIT;
 use rotunda_front::auth;
@@ -18,7 +18,6 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::describe;
-use super::file::NetworkFile;
 use super::regions::with_region;
 
 /// Number of venues that are read concurrently.
@@ -116,7 +115,7 @@ impl Serialize for InFileOrder<'_> {
         ("network" = Option<String>, Query, description = "Network id. Default: that of the token, or the cluster's only network"),
         ("format" = Option<String>, Query, pattern = "^(json|yaml)$", description = "`json` or `yaml`; default: `json`"),
     ),
-    responses((status = 200, content((NetworkFile = "application/json"), (String = "application/yaml")))),
+    responses((status = 200, content((NetworkDescription = "application/json"), (String = "application/yaml")))),
 )]
 pub(crate) async fn network(call: Call) -> Result<Response, Problem> {
     let [network, format] = call.parameters(["network", "format"])?;

@@ -12,7 +12,7 @@ use axum::response::Response;
 use futures::{FutureExt, StreamExt, stream};
 use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
-use rotunda_booking::catalogue::{self, Checkout, NetworkDefinition, Storefront, VenueDefinition};
+use rotunda_booking::catalogue::{self, Checkout, NetworkDefinition, NetworkDescription, Storefront, VenueDefinition};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Outcome, Refusal};
@@ -24,7 +24,7 @@ use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{file, regions, texts};
+use super::{regions, texts};
 use crate::calendar::visits::{self, AffectedSlot};
 use crate::ticket_keys;
 
@@ -92,7 +92,7 @@ pub(crate) struct ImportedVenue {
 /// tickets gets one. A new venue with a `region` gets a shard of that region, and never changes its shard.
 #[utoipa::path(
     put, path = "/v1/admin/network", tag = "operator",
-    request_body(content((String = "application/yaml"), (file::NetworkFile = "application/json"))),
+    request_body(content((String = "application/yaml"), (NetworkDescription = "application/json"))),
     responses(
         (status = 200, body = Imported, headers(
             ("Rotunda-Commit" = String, description = "Commit tokens `<shard>:<index>` of all changed shards, separated by commas")
@@ -169,8 +169,8 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
 
 /// Parses and validates the whole file. Also returns the region of each venue.
 fn read_catalogue(media_type: &str, bytes: &[u8]) -> Result<(NetworkDefinition, Vec<Option<String>>), Problem> {
-    let description = match media_type {
-        json if body::is_json(json) => body::parse::<file::NetworkFile>(bytes)?,
+    let mut description = match media_type {
+        json if body::is_json(json) => body::parse::<NetworkDescription>(bytes)?,
         "application/yaml" | "application/x-yaml" | "text/yaml" | "text/x-yaml" => yaml::parse(bytes)?,
         // The media types that curl and others send by default. JSON begins with a brace; anything else is YAML.
         "" | "text/plain" | "application/octet-stream" | "application/x-www-form-urlencoded" => {
@@ -189,7 +189,6 @@ fn read_catalogue(media_type: &str, bytes: &[u8]) -> Result<(NetworkDefinition, 
         }
     };
     let (regions, mut issues) = regions::read(&description, bytes);
-    let mut description = description.into();
     texts::normalize(&mut description);
     let problems = match catalogue::validate(&description) {
         Ok(network) if issues.is_empty() => return Ok((network, regions)),

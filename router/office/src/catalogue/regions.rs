@@ -3,20 +3,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rotunda_booking::catalogue::NetworkDescription;
 use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_protocol::region;
 use rotunda_protocol::shard_map::ShardMap;
 use rotunda_protocol::version::PLACEMENT;
 use serde_json::Value;
 
-use super::file::NetworkFile;
 use super::import::listed;
 
 /// The ids of a file's venues, in its order, each with its region.
 pub(super) type VenueRegions = [(String, Option<String>)];
 
 /// Returns the region of each venue, in the order of the file, and the errors in the names. `text` is the file.
-pub(super) fn read(file: &NetworkFile, text: &[u8]) -> (Vec<Option<String>>, Vec<Issue>) {
+pub(super) fn read(file: &NetworkDescription, text: &[u8]) -> (Vec<Option<String>>, Vec<Issue>) {
     let mut issues = Vec::new();
     let mut check = |written: &str, pointer: String| {
         // An empty name means none, also where the network has a region.
@@ -27,9 +27,9 @@ pub(super) fn read(file: &NetworkFile, text: &[u8]) -> (Vec<Option<String>>, Vec
         };
         name.map_err(|error| issues.push(issue(error))).ok()
     };
-    let (network, venues) = file.regions();
+    let network = file.network.region.as_deref();
     let default = network.and_then(|written| check(written, "/network/region".to_owned()));
-    let regions = venues.enumerate().map(|(n, own)| match own {
+    let regions = file.venues.iter().enumerate().map(|(n, venue)| match &venue.region {
         Some(written) => check(written, format!("/venues/{n}/region")),
         None => default.clone(),
     });

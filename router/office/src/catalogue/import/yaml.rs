@@ -1,16 +1,15 @@
 //! Parses a catalogue file as YAML. Each error says where in the file it is.
 
+use rotunda_booking::catalogue::NetworkDescription;
 use rotunda_front::body::{invalid_field, pointer, without_rust_types};
 use rotunda_front::problem::{Code, Problem};
-
-use crate::catalogue::file::NetworkFile;
 
 /// Largest number of nodes (scalars, lists and maps) after expanding aliases. A file of the largest permitted size, 8
 /// MiB, hardly ever has more. The parser's default is too small for a network of 300 venues.
 const MAX_NODES: usize = 2_000_000;
 
 /// Parses YAML. Syntax errors have line and column; errors in the structure also have a JSON pointer.
-pub(super) fn parse(bytes: &[u8]) -> Result<NetworkFile, Problem> {
+pub(super) fn parse(bytes: &[u8]) -> Result<NetworkDescription, Problem> {
     let mut place = None;
     let options = serde_saphyr::options! {
         budget: serde_saphyr::budget! {
