@@ -169,11 +169,7 @@ impl StateDb {
 fn decode_applied(prefix: &StatePrefix, row: Option<&[u8]>) -> Result<Applied, ReadError> {
     let Some(row) = row else { return Ok(Applied::default()) };
     record::decode_applied(row).map_err(|error| ReadError::Damaged {
-        record: format!("statedb row {}", hex(&keys::applied(prefix))),
+        record: format!("statedb row {}", hex::encode(keys::applied(prefix))),
         detail: error.to_string(),
     })
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -6,7 +6,7 @@ use rotunda_inventory::RowsHash as ShardHash;
 use rotunda_node::meta::machine::RowsHash as MetaHash;
 use rotunda_raft_storage::SnapshotCheck;
 
-use crate::chunk::{decode_object, digest, hex};
+use crate::chunk::{decode_object, digest};
 use crate::error::BackupError;
 use crate::location::Location;
 use crate::manifest::{GroupRecord, META};
@@ -77,8 +77,8 @@ impl GroupVerifier {
         }
         let why = format!(
             "its rows have state hash {}, but its last chunk names {}",
-            hex(&found),
-            hex(&named)
+            hex::encode(found),
+            hex::encode(named)
         );
         Err(std::io::Error::new(std::io::ErrorKind::InvalidData, why))
     }
@@ -155,7 +155,7 @@ pub(crate) async fn group(
             ),
         });
     }
-    let found = hex(&found);
+    let found = hex::encode(found);
     match found == record.state_hash {
         true => Ok(()),
         false => Err(BackupError::StateHash {

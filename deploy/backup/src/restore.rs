@@ -18,7 +18,6 @@ use rotunda_node::shards::machine::{AppliedProgress, BookingMachine};
 use rotunda_raft_storage::at_rest::Keys;
 use rotunda_raft_storage::{GroupId, Identity, Machine, ROW_FORMATS, RestorePoint, Store, StoreConfig, chunks_of_rows};
 
-use crate::chunk::hex;
 use crate::error::BackupError;
 use crate::list::read_manifest;
 use crate::location::Location;
@@ -126,7 +125,7 @@ pub async fn restore(
     Ok(Restored {
         manifest,
         directories,
-        meta_hash: hex(&meta_hash),
+        meta_hash: hex::encode(meta_hash),
     })
 }
 
@@ -273,7 +272,7 @@ impl NodeRestore<'_> {
             .map_err(std::io::Error::other)
             .try_flatten();
         let found = write_replica(store, record, *replica, machine, voters, objects).await?;
-        match hex(&found) == record.state_hash {
+        match hex::encode(found) == record.state_hash {
             true => Ok(()),
             false => Err(format!(
                 "the restored shard {} has another state hash than the backup",

@@ -17,7 +17,7 @@ use rotunda_node::meta::machine::{MetaMachine, hash_of, rows_of};
 use rotunda_node::meta::map::{MetaState, spread};
 use rotunda_raft_storage::{GroupId, Identity, ROW_FORMATS, Store, StoreConfig, chunks_of_rows};
 
-use crate::chunk::{ObjectBuilder, digest, hex};
+use crate::chunk::{ObjectBuilder, digest};
 use crate::error::BackupError;
 use crate::location::Location;
 use crate::manifest::{ChunkRecord, FORMAT, GroupRecord, MANIFEST, Manifest};
@@ -60,7 +60,7 @@ async fn put_group(location: &Location, group: u64, rows: &[(Vec<u8>, Vec<u8>)],
         index: 40 + group,
         term: 7,
         leader_replica: 2,
-        state_hash: hex(&state_hash),
+        state_hash: hex::encode(state_hash),
         rows: rows.len() as u64,
         bytes: records.iter().map(|record| record.bytes).sum(),
         node: 2,
@@ -305,7 +305,7 @@ async fn a_restored_directory_opens_with_the_venues_and_the_new_nodes() {
             .unwrap();
         let view = group.reader.view().unwrap();
         assert_eq!(view.applied_index(), Some(40));
-        assert_eq!(hex(&view.state_hash()), restored.meta_hash);
+        assert_eq!(hex::encode(view.state_hash()), restored.meta_hash);
         let map = map.borrow().clone();
         assert_eq!(map.venues, founded().venues);
         let addresses: BTreeMap<u32, String> = map.nodes.values().map(|node| (node.id, node.grpc.clone())).collect();

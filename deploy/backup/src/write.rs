@@ -6,7 +6,7 @@ use std::pin::pin;
 use bytes::Bytes;
 use futures::{Stream, StreamExt as _};
 
-use crate::chunk::{ObjectBuilder, digest, hex};
+use crate::chunk::{ObjectBuilder, digest};
 use crate::error::BackupError;
 use crate::location::Location;
 use crate::manifest::{ChunkRecord, GroupRecord, MANIFEST, Manifest};
@@ -81,7 +81,7 @@ pub(crate) async fn group(
         index: from.index,
         term: from.term,
         leader_replica: from.leader_replica,
-        state_hash: hex(&hash),
+        state_hash: hex::encode(hash),
         rows: verifier.rows(),
         bytes,
         node,

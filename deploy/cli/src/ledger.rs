@@ -7,16 +7,15 @@
 //! line to its end. To detect that, keep the last digest that this command prints, and check later that the ledger
 //! still contains it.
 
+use hex::FromHex as _;
+use rotunda_protocol::ledger::{Account, Channel, LedgerItem, LedgerLine, Posting, Reason, Timestamp, chain};
 use serde::Deserialize;
 use serde_json::json;
 
-use rotunda_protocol::ledger::{Account, Channel, LedgerItem, LedgerLine, Posting, Reason, Timestamp, chain};
-
 use crate::args::{LedgerArguments, LedgerCommand, Output, VerifyArguments};
 use crate::failure::Failure;
-use crate::paint;
 use crate::router::RouterClient;
-use crate::say;
+use crate::{paint, say};
 
 /// Runs the command.
 pub(crate) async fn run(arguments: LedgerArguments) -> Result<(), Failure> {
@@ -115,8 +114,8 @@ impl Chain {
         if digest != line.hash {
             return Some(format!(
                 "line {number} has the digest {}, but its content and the previous line give {}",
-                hex(&line.hash),
-                hex(&digest)
+                hex::encode(line.hash),
+                hex::encode(digest)
             ));
         }
         (self.lines, self.last) = (number, digest);
@@ -196,7 +195,7 @@ impl TryFrom<Line> for LedgerLine {
             places: line.places,
             items: items.collect(),
             postings: postings?,
-            hash: parse_hex(&line.hash).ok_or("its digest is not 64 hexadecimal digits")?,
+            hash: <[u8; 32]>::from_hex(&line.hash).map_err(|_| "its digest is not 64 hexadecimal digits")?,
         })
     }
 }
@@ -212,32 +211,13 @@ fn channel(name: &str) -> Option<Channel> {
     })
 }
 
-fn parse_hex(text: &str) -> Option<[u8; 32]> {
-    let mut bytes = [0; 32];
-    if text.len() != 64 || !text.is_ascii() {
-        return None;
-    }
-    for (n, byte) in bytes.iter_mut().enumerate() {
-        *byte = u8::from_str_radix(&text[2 * n..2 * n + 2], 16).ok()?;
-    }
-    Some(bytes)
-}
-
-fn hex(bytes: &[u8]) -> String {
-    use std::fmt::Write as _;
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
-}
-
 fn report(verified: &[(String, Chain)]) -> serde_json::Value {
     let venues = verified.iter().map(|(venue, chain)| {
         json!({
             "venue": venue,
             "fits": chain.misfit.is_none(),
             "lines": chain.lines,
-            "last_hash": hex(&chain.last),
+            "last_hash": hex::encode(chain.last),
             "misfit": chain.misfit,
         })
     });
@@ -252,7 +232,7 @@ fn table(verified: &[(String, Chain)]) -> comfy_table::Table {
             venue.clone(),
             fits.to_owned(),
             chain.lines.to_string(),
-            hex(&chain.last),
+            hex::encode(chain.last),
         ]);
     }
     table
@@ -299,7 +279,7 @@ mod tests {
                 "number": number, "at": line.at.to_rfc3339(0), "reason": "sale", "booking": number, "channel": "web",
                 "places": 1, "postings": line.postings.iter().map(posting).collect::<Vec<_>>(),
                 "items": [{ "product": "general", "unit": "adult", "quantity": 1, "total": 1400, "tax": 79 }],
-                "hash": hex(&line.hash),
+                "hash": hex::encode(line.hash),
             })
         });
         json!(lines.collect::<Vec<_>>())

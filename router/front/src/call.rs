@@ -561,26 +561,6 @@ pub fn no_store(mut response: Response) -> Response {
     response
 }
 
-/// Bytes in hexadecimal.
-pub fn hex(bytes: &[u8]) -> String {
-    use std::fmt::Write as _;
-    bytes
-        .iter()
-        .fold(String::with_capacity(bytes.len() * 2), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        })
-}
-
-/// Decodes hexadecimal text; `None` if it is malformed.
-pub fn from_hex(text: &str) -> Option<Vec<u8>> {
-    if !text.is_ascii() || !text.len().is_multiple_of(2) {
-        return None;
-    }
-    let bytes = (0..text.len()).step_by(2);
-    bytes.map(|n| u8::from_str_radix(&text[n..n + 2], 16).ok()).collect()
-}
-
 /// A JSON response with an entity tag. Caches may store it but must revalidate it; 304 if the caller has it already.
 pub fn json_with_etag(call: &Call, tag: String, body: &impl Serialize) -> Response {
     let mut response = if call.has_etag(&tag) {

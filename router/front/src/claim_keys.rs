@@ -5,11 +5,10 @@
 //! ([`rotunda_booking::claim`]) with it; the router verifies the claim and passes its content to the booking rules as
 //! `kind:holder`.
 
+use hex::FromHex as _;
 use rotunda_booking::claim::{self, Claim, ClaimError};
 use rotunda_booking::time::Timestamp;
 use serde::{Deserialize, Serialize};
-
-use crate::hex::parse_32_bytes;
 
 /// Maximum number of keys, because each claim is checked against all of them.
 pub const MAX_CLAIM_KEYS: usize = 16;
@@ -33,7 +32,7 @@ impl TryFrom<String> for PublicKey {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let key = parse_32_bytes(&text).filter(claim::is_public_key);
+        let key = <[u8; 32]>::from_hex(&text).ok().filter(claim::is_public_key);
         key.map(Self).ok_or_else(|| {
             format!("`{text}` is not a public key; write the 32 bytes of an Ed25519 key as 64 hexadecimal digits")
         })
@@ -42,11 +41,7 @@ impl TryFrom<String> for PublicKey {
 
 impl From<PublicKey> for String {
     fn from(key: PublicKey) -> Self {
-        use std::fmt::Write as _;
-        key.0.iter().fold(Self::with_capacity(64), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        })
+        hex::encode(key.0)
     }
 }
 
@@ -89,7 +84,13 @@ mod tests {
         let hex = "3b6a27bcceb6a42d62a3a8d02a6f0d73653215771de243a63ac048a18b59da29";
         let key = PublicKey::try_from(hex.to_owned()).unwrap();
         assert_eq!(String::from(key), hex);
-        for wrong in [&hex[1..], &hex.replace('b', "ü"), &"0".repeat(64)] {
+        for wrong in [
+            &hex[1..],
+            &hex.replace('b', "ü"),
+            &"0".repeat(64),
+            &hex.replace("0d", "+d"),
+            "",
+        ] {
             let error = PublicKey::try_from(wrong.to_owned()).unwrap_err();
             assert!(error.contains("64 hexadecimal digits"), "{error}");
         }

@@ -31,7 +31,6 @@ mod event_source;
 pub mod folded_text;
 pub mod gzip;
 pub mod health;
-mod hex;
 pub mod idempotency;
 pub mod language;
 pub mod limits;

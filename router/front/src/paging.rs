@@ -1,6 +1,6 @@
 //! Lists in pages: the parameters `limit`, `cursor` and `after`. A cursor names the last entry of the previous page.
 
-use crate::call::{Call, from_hex, hex, invalid_parameter};
+use crate::call::{Call, invalid_parameter};
 use crate::problem::Problem;
 
 /// Default number of entries on a page.
@@ -48,12 +48,12 @@ pub fn start_after(cursor: Option<&str>) -> Result<Option<String>, Problem> {
 
 /// The cursor for the page after this entry. It is in hexadecimal, so that clients treat it as opaque.
 pub fn encode_cursor(last: &str) -> String {
-    format!("v1{}", hex(last.as_bytes()))
+    format!("v1{}", hex::encode(last.as_bytes()))
 }
 
 fn decode_cursor(cursor: &str) -> Option<String> {
     let hex = cursor.strip_prefix("v1").filter(|hex| hex.len() <= MAX_CURSOR)?;
-    String::from_utf8(from_hex(hex)?).ok()
+    String::from_utf8(hex::decode(hex).ok()?).ok()
 }
 
 #[cfg(test)]

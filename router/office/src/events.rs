@@ -14,7 +14,7 @@ use http::StatusCode;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::query::{Answer, EventKind, EventPosition, MAX_EVENTS, Query};
 use rotunda_booking::relay::{self, Feed, RelayAnswer, RelayQuery};
-use rotunda_front::call::{Call, from_hex, hex, invalid_parameter, json, no_store};
+use rotunda_front::call::{Call, invalid_parameter, json, no_store};
 use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, paging};
@@ -385,14 +385,14 @@ impl Cursor {
                 put_varint(&mut bytes, number);
             }
         }
-        format!("e1{}", hex(&bytes))
+        format!("e1{}", hex::encode(&bytes))
     }
 
     pub(crate) fn decode(text: &str) -> Option<Self> {
         if text.len() > Self::MAX_TEXT {
             return None;
         }
-        let bytes = from_hex(text.strip_prefix("e1")?)?;
+        let bytes = hex::decode(text.strip_prefix("e1")?).ok()?;
         let (mut rest, mut cursor) = (bytes.as_slice(), Self::default());
         while !rest.is_empty() {
             let venue = VenueNo(u32::try_from(take_varint(&mut rest)?).ok()?);

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use rotunda_booking::ledger::{LedgerItem, LedgerLine, Posting};
 use rotunda_booking::query::{Answer, MAX_LEDGER_LINES, Query};
-use rotunda_front::call::{Call, PathParams, hex, query_json, unknown_venue};
+use rotunda_front::call::{Call, PathParams, query_json, unknown_venue};
 use rotunda_front::problem::Problem;
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, paging};
@@ -160,7 +160,7 @@ impl<'a> Line<'a> {
             places: line.places,
             items: line.items.iter().map(item).collect(),
             postings: line.postings.iter().map(entry).collect(),
-            hash: hex(&line.hash),
+            hash: hex::encode(line.hash),
         }
     }
 }

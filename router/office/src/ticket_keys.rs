@@ -8,7 +8,7 @@ use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::outcome::Outcome;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::ticket_key::TicketKeyView;
-use rotunda_front::call::{Call, PathParams, ROTUNDA_COMMIT, commit_token, hex, json, json_with_etag, unknown_venue};
+use rotunda_front::call::{Call, PathParams, ROTUNDA_COMMIT, commit_token, json, json_with_etag, unknown_venue};
 use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
@@ -92,7 +92,9 @@ pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Re
     let mut tag = Fingerprint::of("ticket-keys");
     for key in &keys {
         let retired = key.retired_at.map_or(0, |at| at.0 as u64);
-        tag.number(u64::from(key.key)).text(&hex(&key.public)).number(retired);
+        tag.number(u64::from(key.key))
+            .text(&hex::encode(key.public))
+            .number(retired);
     }
     let (shard, index) = (answered.shard, answered.index);
     let as_of = AsOf::new(shard, index, None);
@@ -197,7 +199,7 @@ fn keys_json<'a>(venue: &'a str, keys: &[TicketKeyView], as_of: Option<AsOf>) ->
     let keys = keys.iter().map(|key| TicketKey {
         key: key.key,
         algorithm: "ed25519",
-        public: hex(&key.public),
+        public: hex::encode(key.public),
         created_at: key.created_at.to_rfc3339(0),
         retired_at: key.retired_at.map(|at| at.to_rfc3339(0)),
     });

@@ -4,7 +4,7 @@
 //! router that takes over after a crash computes the same one. The encoding must never change, because an instruction
 //! of an older version may be repeated by a newer one.
 
-use std::fmt::{self, Write as _};
+use std::fmt;
 
 use sha2::{Digest, Sha256};
 
@@ -47,7 +47,9 @@ impl Instruction<'_> {
     /// The idempotency key for a round of this instruction.
     #[must_use]
     pub fn key(&self, round: u32) -> IdempotencyKey {
-        IdempotencyKey(hex(self.digest(self.cluster).chain_update(round.to_be_bytes())))
+        IdempotencyKey(hex::encode(
+            self.digest(self.cluster).chain_update(round.to_be_bytes()).finalize(),
+        ))
     }
 
     /// Identifies the instruction in all of its rounds. The provider stores it with a refund, so that a later attempt
@@ -55,7 +57,7 @@ impl Instruction<'_> {
     /// another name and may have forgotten refunds, but must not make them a second time.
     #[must_use]
     pub fn mark(&self) -> String {
-        hex(self.digest(""))
+        hex::encode(self.digest("").finalize())
     }
 
     fn digest(&self, cluster: &str) -> Sha256 {
@@ -102,16 +104,6 @@ impl fmt::Display for IdempotencyKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
-}
-
-fn hex(digest: Sha256) -> String {
-    digest
-        .finalize()
-        .iter()
-        .fold(String::with_capacity(64), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        })
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use rotunda_booking::admission::FootfallView;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::{ServiceDay, Timestamp};
-use rotunda_front::call::{Call, PathParams, hex, json, query_json, query_response, unknown_venue};
+use rotunda_front::call::{Call, PathParams, json, query_json, query_response, unknown_venue};
 use rotunda_front::language::Localizer;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
@@ -137,7 +137,7 @@ pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> 
     let bundle = GateBundle {
         text,
         key,
-        signature: hex(&signature),
+        signature: hex::encode(signature),
         venue_name: localizer.name(&definition.language, &definition.name, &definition.texts),
         time_zone: &definition.time_zone,
         building_capacity: definition.building_capacity,

@@ -6,7 +6,6 @@
 use serde::{Deserialize, Serialize};
 
 use crate::error::ApiError;
-use crate::signature::hex;
 use crate::store::Store;
 use crate::{Answer, Millis};
 
@@ -28,7 +27,7 @@ pub(crate) struct StoredAnswer {
 
 pub(crate) fn digest(parameters: &str) -> String {
     use sha2::Digest as _;
-    hex(&sha2::Sha256::digest(parameters.as_bytes()))
+    hex::encode(sha2::Sha256::digest(parameters.as_bytes()))
 }
 
 /// Returns the stored response, if any. Fails if the key is invalid or was used for another request, or if it is new

@@ -1,7 +1,5 @@
 //! Signatures of webhooks: <https://docs.stripe.com/webhooks/signature>.
 
-use std::fmt::Write as _;
-
 use sha2::{Digest as _, Sha256};
 
 /// SHA-256 works on blocks of this many bytes.
@@ -13,7 +11,7 @@ pub fn header(secret: &str, seconds: u64, body: &str) -> String {
     let signed = format!("{seconds}.{body}");
     format!(
         "t={seconds},v1={}",
-        hex(&hmac_sha256(secret.as_bytes(), signed.as_bytes()))
+        hex::encode(hmac_sha256(secret.as_bytes(), signed.as_bytes()))
     )
 }
 
@@ -34,28 +32,21 @@ fn hmac_sha256(key: &[u8], message: &[u8]) -> [u8; 32] {
         .into()
 }
 
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{hex, hmac_sha256};
+    use super::hmac_sha256;
 
     /// RFC 4231, test cases 2 and 6.
     #[test]
     fn hmac_sha256_gives_the_published_results() {
         let short = hmac_sha256(b"Jefe", b"what do ya want for nothing?");
         assert_eq!(
-            hex(&short),
+            hex::encode(short),
             "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843"
         );
         let long = hmac_sha256(&[0xaa; 131], b"Test Using Larger Than Block-Size Key - Hash Key First");
         assert_eq!(
-            hex(&long),
+            hex::encode(long),
             "60e431591ee0b67f0d8a26aacbf5b77f8e0bc6213728c5140546040f0ee37f54"
         );
     }

@@ -5,13 +5,12 @@
 
 use std::sync::Arc;
 
+use hex::FromHex as _;
 use rotunda_booking::command::Role;
 use rotunda_protocol::token::Holder;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
-
-use crate::hex::parse_32_bytes;
 
 /// Maximum number of tokens in the settings, because each request with a token is compared with all of them.
 const MAX_TOKENS: usize = 1_024;
@@ -148,7 +147,9 @@ impl Tokens {
             let name = &setting.name;
             let digest = match (&setting.secret, &setting.sha256) {
                 (Some(secret), None) => digest_of(name, secret)?,
-                (None, Some(hex)) => parse_32_bytes(hex).ok_or_else(|| TokenError::BadDigest(name.clone()))?,
+                (None, Some(digits)) => {
+                    <[u8; 32]>::from_hex(digits).map_err(|_| TokenError::BadDigest(name.clone()))?
+                }
                 _ => return Err(TokenError::NoSecret(name.clone())),
             };
             if known.iter().any(|other| *other.holder.name == **name) {
@@ -230,6 +231,26 @@ mod tests {
         assert_eq!(find("secret").unwrap().role, Role::Counter);
         assert_eq!(find("open-sesame").unwrap().role, Role::Operator);
         assert!(find("").is_none() && find("Secret").is_none());
+    }
+
+    #[test]
+    fn only_64_hexadecimal_digits_are_accepted() {
+        let digest = |digits: &str| {
+            let setting = TokenSetting {
+                name: "shop".to_owned(),
+                secret: None,
+                sha256: Some(digits.to_owned()),
+                admin: false,
+                role: None,
+                network: None,
+                venues: Vec::new(),
+            };
+            Tokens::new(&[], &[setting]).map(|tokens| tokens.known[0].digest)
+        };
+        assert_eq!(digest(&"0F".repeat(32)), Ok([15; 32]));
+        for wrong in ["0f".repeat(31), "+f".repeat(32), "ü".repeat(32), String::new()] {
+            assert_eq!(digest(&wrong), Err(TokenError::BadDigest("shop".to_owned())), "{wrong}");
+        }
     }
 
     #[test]

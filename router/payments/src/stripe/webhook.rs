@@ -30,8 +30,7 @@ const MAX_SIGNATURES: usize = 8;
 pub fn sign(secret: &Secret, at: Timestamp, body: &[u8]) -> String {
     let seconds = at.0.div_euclid(1_000);
     let tag = hmac::sign(&key(secret), &signed_text(&seconds.to_string(), body));
-    let hex: String = tag.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
-    format!("t={seconds},v1={hex}")
+    format!("t={seconds},v1={}", hex::encode(tag))
 }
 
 /// Verifies that the holder of one of the secrets has signed the raw body in the last five minutes.
@@ -78,12 +77,8 @@ fn signed_text(time: &str, body: &[u8]) -> Vec<u8> {
     [time.as_bytes(), b".", body].concat()
 }
 
-fn bytes_of(hex: &str) -> Option<Vec<u8>> {
-    if hex.len() != 64 || !hex.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        return None;
-    }
-    let pairs = (0..hex.len()).step_by(2);
-    pairs.map(|at| u8::from_str_radix(&hex[at..at + 2], 16).ok()).collect()
+fn bytes_of(digits: &str) -> Option<Vec<u8>> {
+    hex::decode(digits).ok().filter(|bytes| bytes.len() == 32)
 }
 
 impl Stripe {

@@ -31,7 +31,7 @@ use crate::return_code::{PAGE_MINUTES, PLACEHOLDER, ReturnCode};
 #[must_use]
 pub fn order_number(order: &OrderId) -> String {
     let digest = Sha256::digest(order.secret.to_be_bytes());
-    let tag: String = digest[..6].iter().map(|byte| format!("{byte:02x}")).collect();
+    let tag = hex::encode(&digest[..6]);
     format!("{}-{}-{tag}", order.venue.0, order.seq)
 }
 

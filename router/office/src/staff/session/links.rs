@@ -12,7 +12,7 @@ use axum::response::Response;
 use http::StatusCode;
 use rotunda_booking::command::Role;
 use rotunda_front::auth::session::cookie_digest;
-use rotunda_front::call::{Call, PathParams, author, hex, json, no_store};
+use rotunda_front::call::{Call, PathParams, author, json, no_store};
 use rotunda_front::idempotency::Key;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::{auth, body};
@@ -157,7 +157,7 @@ pub(super) fn redemption(call: &Call, map: &ShardMap, code: &str) -> Result<Pend
     let code = code.trim().to_ascii_lowercase();
     // Derived from the key, so that a retry gets the same cookie at any router, and nobody who has only the code does.
     let secret = match Key::of(&call.headers, &call.caller)? {
-        Some(key) => hex(&key.secret_digest("sign-in", &code)[..16]),
+        Some(key) => hex::encode(&key.secret_digest("sign-in", &code)[..16]),
         None => new_secret(call),
     };
     let (digest, cookie, now) = (
