@@ -85,12 +85,14 @@ impl Caller {
 
     /// Whether the caller has a valid token.
     #[must_use]
+    #[inline]
     pub fn has_token(&self) -> bool {
         self.holder().is_some()
     }
 
     /// The holder of the caller's token.
     #[must_use]
+    #[inline]
     pub fn holder(&self) -> Option<&Arc<Holder>> {
         match &self.credential {
             Credential::Token { holder, .. } => Some(holder),
@@ -100,6 +102,7 @@ impl Caller {
 
     /// The caller's role. A caller without a token is a visitor.
     #[must_use]
+    #[inline]
     pub fn role(&self) -> Role {
         self.holder().map_or(Role::Visitor, |holder| holder.role)
     }

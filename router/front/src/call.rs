@@ -50,6 +50,7 @@ pub struct Applied {
 
 impl Applied {
     /// Adds the commit token and, for a repeated outcome, `Idempotency-Replayed`.
+    #[inline]
     pub fn with_commit_headers(&self, mut response: Response) -> Response {
         let headers = response.headers_mut();
         headers.insert(ROTUNDA_COMMIT, commit_token(self.shard, self.index));
@@ -173,6 +174,7 @@ impl Call {
     }
 
     /// The shard map; an error until the router has received one.
+    #[inline]
     pub fn shard_map(&self) -> Result<Arc<ShardMap>, Problem> {
         let map = self.state.backend.map();
         if map.version() == 0 {
@@ -207,6 +209,7 @@ impl Call {
     }
 
     /// The venue with this id. `pointer` says where the request names it.
+    #[inline]
     pub fn venue(&self, slug: &str, pointer: &str) -> Result<VenueInfo, Problem> {
         self.shard_map()?
             .venue(slug)
@@ -262,6 +265,7 @@ impl Call {
 
     /// Refuses a caller whose token is not valid for this venue. [`Call::submit`] and [`Call::query`] call this
     /// themselves; other ways to read or change a venue must call it first.
+    #[inline]
     pub fn authorize_at(&self, venue: VenueNo) -> Result<(), Problem> {
         if self.caller.holder().is_none_or(|holder| holder.is_unbound()) {
             return Ok(());
@@ -285,6 +289,7 @@ impl Call {
 
     /// Counts one request against the venue's quota, if it has one. Called before a request goes to the venue's shard;
     /// responses from the router's own caches are not counted.
+    #[inline]
     fn spend_venue_quota(&self, venue: VenueNo) -> Result<(), Problem> {
         if !self.state.limits.load().has_venues() {
             return Ok(());
@@ -297,12 +302,14 @@ impl Call {
     }
 
     /// The caller, if the route's access rule records this role in the audit log.
+    #[inline]
     fn audited_actor(&self) -> Option<Box<Actor>> {
         let holder = self.token_actor()?;
         self.rule.records(holder.role).then_some(holder)
     }
 
     /// The holder of the caller's token, for commands that are always recorded in the audit log.
+    #[inline]
     pub fn token_actor(&self) -> Option<Box<Actor>> {
         let holder = self.caller.holder()?;
         Some(Box::new(Actor {
@@ -526,6 +533,7 @@ pub fn json(status: StatusCode, body: &impl Serialize) -> Response {
 }
 
 /// A response with JSON that is serialized already.
+#[inline]
 pub fn raw_json(status: StatusCode, json: impl Into<Bytes>) -> Response {
     let mut response = Response::new(Body::from(json.into()));
     *response.status_mut() = status;
@@ -555,6 +563,7 @@ pub fn author(call: &Call) -> String {
 }
 
 /// Forbids caching.
+#[inline]
 pub fn no_store(mut response: Response) -> Response {
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
@@ -584,6 +593,7 @@ pub fn json_with_weak_etag(call: &Call, tag: &str, body: &impl Serialize) -> Res
 }
 
 /// The commit token `<shard>:<index>`.
+#[inline]
 pub fn commit_token(shard: u64, index: u64) -> HeaderValue {
     let (mut first, mut second) = (itoa::Buffer::new(), itoa::Buffer::new());
     header_value(&[first.format(shard), ":", second.format(index)])

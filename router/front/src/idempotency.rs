@@ -219,6 +219,7 @@ impl Fingerprint {
     }
 
     /// Adds a text.
+    #[inline]
     pub fn text(&mut self, text: &str) -> &mut Self {
         self.0.extend_from_slice(&(text.len() as u64).to_be_bytes());
         self.0.extend_from_slice(text.as_bytes());
@@ -226,6 +227,7 @@ impl Fingerprint {
     }
 
     /// Adds a number.
+    #[inline]
     pub fn number(&mut self, number: u64) -> &mut Self {
         self.0.extend_from_slice(&number.to_be_bytes());
         self
@@ -239,6 +241,7 @@ impl Fingerprint {
 
     /// The hash in 64 bits.
     #[must_use]
+    #[inline]
     pub fn hash64(self) -> u64 {
         xxh3_64(&self.0)
     }

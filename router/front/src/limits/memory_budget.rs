@@ -213,6 +213,7 @@ impl AsRef<[u8]> for ReservedBytes {
 }
 
 /// Size of an allocation of `bytes`. jemalloc has four size classes between one power of two and the next.
+#[inline]
 pub const fn allocated(bytes: usize) -> usize {
     match bytes {
         0..=128 => bytes.next_multiple_of(16),

@@ -353,6 +353,7 @@ impl CalendarSnapshot {
 
     /// The position of a product in the catalogue.
     #[must_use]
+    #[inline]
     pub fn product(&self, slug: &str) -> Option<usize> {
         let products = &self.catalogue.definition.products;
         products.iter().position(|product| product.slug == slug)

@@ -215,6 +215,7 @@ impl WatchedVenue {
 
     /// The current view, if it is at most a second old.
     #[must_use]
+    #[inline]
     pub fn fresh(&self) -> Option<View> {
         let latest = self.latest.read();
         let latest = latest.as_ref()?;
