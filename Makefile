@@ -5,7 +5,7 @@
 
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help programs old-programs dashboards dashboards-drift setup demo build test test-all stories nightly bench bench-peers look bench-mail bench-moves bench-shop bench-brokers goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
+.PHONY: help programs old-programs dashboards dashboards-drift setup toolchain bench-programs demo build test test-all stories nightly bench bench-peers look bench-mail bench-moves bench-shop bench-brokers goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
 .NOTPARALLEL:
 
 CARGO ?= cargo
@@ -43,9 +43,9 @@ GOALS_ARGS ?=
 # Arguments for the contract test, as in: make contract CONTRACT_ARGS="--minutes 30 --seed 7"
 CONTRACT_ARGS ?=
 
-# How programs are built that are packaged (`make deb`, `make image`) or measured (`make bench`, `make goals` and
-# others): `dev` like everything else; `release` with optimisation across crates; `tuned` also with optimisation for the
-# code that runs while a cluster sells.
+# How programs are built: `dev` without optimisation; `optimised`; `release` also with optimisation across crates;
+# `tuned` also with optimisation for the code that runs while a cluster sells. Programs that are packaged (`make deb`,
+# `make image`) or measured (`make bench` and others) are at least `optimised`.
 PROFILE ?= dev
 
 # What `make deploy-check` checks: systemd, deb, helm, resize or docker. Default: all of them.
@@ -59,25 +59,36 @@ TARGET = $(shell $(CARGO) metadata --format-version 1 --no-deps --locked 2>/dev/
 BIN = $(TARGET)/debug
 # The programs that are released.
 SHIPPED := --bin rotunda-node --bin rotunda-router --bin rotunda-relay --bin rotunda
-# Cargo's profile for PROFILE. Its own profile `release` is for `cargo install`, and does not optimise across crates.
-BUILT_AS = $(patsubst release,shipped,$(PROFILE))
-PACKED = $(TARGET)/$(if $(filter dev,$(PROFILE)),debug,$(BUILT_AS))
-# The option for rotunda-bench that selects the programs to measure. Default: those in its own folder.
-MEASURED = $(if $(filter dev,$(PROFILE)),,--bin-dir '$(PACKED)')
+OPTIMISED = $(TARGET)/optimised
+# Cargo's profile for packages and benchmarks. Its own profile `release` is for `cargo install`, and does not optimise
+# across crates.
+BUILT_AS = $(patsubst dev,optimised,$(patsubst release,shipped,$(PROFILE)))
+PACKED = $(TARGET)/$(BUILT_AS)
+# The option for rotunda-bench that selects the programs to measure.
+MEASURED = --bin-dir '$(PACKED)'
+# The programs of `make demo` and `make build`.
+RUN = $(if $(filter dev,$(PROFILE)),$(BIN),$(PACKED))
+BUILD = CARGO='$(CARGO)' .ci/build $(FLAGS)
 
 help: ## lists all targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | while IFS='	' read -r name what; do printf '  make %-12s %s\n' "$$name" "$$what"; done
 
-setup: ## installs compilers and libclang, and compiles RocksDB, if they are missing
+setup: ## installs compilers and libclang, and compiles an optimised RocksDB, if they are missing
+	@.ci/setup optimised
+
+toolchain:
 	@.ci/setup
 
-demo: setup ## builds, starts a cluster of real processes, imports a museum network, and prints a curl command that books
-	@$(CARGO) build $(FLAGS) $(SHIPPED)
-	@exec '$(BIN)/rotunda' demo $(DEMO_ARGS)
+demo: build ## builds, starts a cluster of real processes, imports a museum network, and prints a curl command that books
+	@exec '$(RUN)/rotunda' demo $(DEMO_ARGS)
 
-build: setup ## builds rotunda, rotunda-node, rotunda-router and rotunda-relay, and prints where they are
-	@$(CARGO) build $(FLAGS) $(SHIPPED)
-	@for name in rotunda rotunda-node rotunda-router rotunda-relay; do test -x '$(BIN)'/$$name && echo '$(BIN)'/$$name || exit 1; done
+build: $(if $(filter dev,$(PROFILE)),toolchain,programs) ## builds rotunda, rotunda-node, rotunda-router and rotunda-relay, and prints where they are
+ifeq ($(PROFILE),dev)
+	@$(BUILD) $(SHIPPED)
+endif
+ifeq ($(filter demo,$(MAKECMDGOALS)),)
+	@for name in rotunda rotunda-node rotunda-router rotunda-relay; do test -x '$(RUN)'/$$name && echo '$(RUN)'/$$name || exit 1; done
+endif
 
 # Builds the programs to package or measure, as PROFILE says.
 programs: setup
@@ -85,19 +96,23 @@ ifeq ($(PROFILE),tuned)
 	@.ci/setup tuned
 	@CARGO='$(CARGO)' deploy/tuned/build '$(TARGET)'
 else
-	@$(CARGO) build $(FLAGS) --profile '$(BUILT_AS)' $(SHIPPED)
+	@$(BUILD) --profile '$(BUILT_AS)' $(SHIPPED)
 endif
 
-test: setup ## tests the product with the tools that a build needs; lists the tests that it skips, and the commands that run them
+# The load generator shares the machine with the programs that it measures, so it is optimised, too.
+bench-programs: programs
+	@$(BUILD) --profile optimised --bins
+
+test: toolchain ## tests the product with the tools that a build needs; lists the tests that it skips, and the commands that run them
 	@CARGO='$(CARGO)' .ci/tests quick $(TEST_ARGS)
 
-test-all: setup ## runs all tests except the nightly ones; first lists and installs a browser, Prometheus, nftables and more
+test-all: toolchain ## runs all tests except the nightly ones; first lists and installs a browser, Prometheus, nftables and more
 	@.ci/setup tools '$(TARGET)/tools' || true
 	@.ci/released >/dev/null || true
 	@PATH='$(TARGET)/tools':"$$PATH" CARGO='$(CARGO)' .ci/tests all; status=$$?; \
 	    CARGO='$(CARGO)' .ci/stories --if-possible && exit $$status
 
-stories: setup ## uses the web pages in Chromium, on clusters of real processes; first installs Chromium, fonts and Node.js
+stories: toolchain ## uses the web pages in Chromium, on clusters of real processes; first installs Chromium, fonts and Node.js
 	@.ci/setup browser || true
 	@.ci/setup node
 	@CARGO='$(CARGO)' .ci/stories $(STORIES_ARGS)
@@ -106,11 +121,10 @@ nightly: setup ## runs long tests that few changes affect
 	@.ci/setup tools '$(TARGET)/tools' || true
 	@PATH='$(TARGET)/tools':"$$PATH" CARGO='$(CARGO)' .ci/tests nightly
 
-bench: programs ## runs an audited benchmark on a cluster of real processes; `rotunda-bench run --help` lists the workloads
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' run $(MEASURED) $(BENCH_ARGS)
+bench: bench-programs ## runs an audited benchmark on a cluster of real processes; `rotunda-bench run --help` lists the workloads
+	@'$(OPTIMISED)/rotunda-bench' run $(MEASURED) $(BENCH_ARGS)
 
-instructions: setup ## counts the instructions of the booking rules for each hold, on a leader and on a follower (callgrind)
+instructions: toolchain ## counts the instructions of the booking rules for each hold, on a leader and on a follower (callgrind)
 	@.ci/setup valgrind
 	@$(CARGO) build $(FLAGS) --example apply
 	@for role in leader follower; do \
@@ -119,90 +133,80 @@ instructions: setup ## counts the instructions of the booking rules for each hol
 	    echo "$$out" | awk -v role=$$role '/^[0-9]+$$/ { holds = $$1 } /Collected/ { printf "%-8s %d instructions a hold\n", role, $$NF / holds }'; \
 	done
 
-bench-peers: programs ## compares Rotunda with PostgreSQL, Redis and etcd on this machine, one after the other
+bench-peers: bench-programs ## compares Rotunda with PostgreSQL, Redis and etcd on this machine, one after the other
 	@.ci/setup peers || true
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' peers $(MEASURED) $(PEERS_ARGS)
+	@'$(OPTIMISED)/rotunda-bench' peers $(MEASURED) $(PEERS_ARGS)
 
-look: setup ## measures how fast a router serves a month's availability, compared with nginx
+look: bench-programs ## measures how fast a router serves a month's availability, compared with nginx
 	@.ci/setup peers || true
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' look $(LOOK_ARGS)
+	@'$(OPTIMISED)/rotunda-bench' look $(MEASURED) $(LOOK_ARGS)
 
-bench-mail: programs ## measures the time from a sale until the mail server has its mail, at 100 sales a second
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' mail $(MEASURED) $(MAIL_ARGS)
+bench-mail: bench-programs ## measures the time from a sale until the mail server has its mail, at 100 sales a second
+	@'$(OPTIMISED)/rotunda-bench' mail $(MEASURED) $(MAIL_ARGS)
 
-bench-shop: programs ## measures how many pages of the shop a router serves per second
+bench-shop: bench-programs ## measures how many pages of the shop a router serves per second
 	@.ci/setup peers || true
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' shop $(MEASURED) $(LOOK_ARGS)
+	@'$(OPTIMISED)/rotunda-bench' shop $(MEASURED) $(LOOK_ARGS)
 
-bench-brokers: programs ## measures how many events a second a relay delivers to RabbitMQ, NATS and a Kafka server
+bench-brokers: bench-programs ## measures how many events a second a relay delivers to RabbitMQ, NATS and a Kafka server
 	@.ci/setup brokers '$(TARGET)/tools' || true
-	@$(CARGO) build $(FLAGS) --bins
-	@PATH='$(TARGET)/tools':"$$PATH" '$(BIN)/rotunda-bench' brokers $(MEASURED) $(BROKERS_ARGS)
+	@PATH='$(TARGET)/tools':"$$PATH" '$(OPTIMISED)/rotunda-bench' brokers $(MEASURED) $(BROKERS_ARGS)
 
-streams: programs ## measures 5,000 event streams on one router during sales: gaps, delay and memory
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' streams $(MEASURED) $(STREAMS_ARGS)
+streams: bench-programs ## measures 5,000 event streams on one router during sales: gaps, delay and memory
+	@'$(OPTIMISED)/rotunda-bench' streams $(MEASURED) $(STREAMS_ARGS)
 
-strangers: programs ## measures the memory of a router's rate limiter with a million client addresses
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' strangers $(MEASURED) $(STRANGERS_ARGS)
+strangers: bench-programs ## measures the memory of a router's rate limiter with a million client addresses
+	@'$(OPTIMISED)/rotunda-bench' strangers $(MEASURED) $(STRANGERS_ARGS)
 
-again: programs ## measures how late retries of old commands and new bookings affect each other
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' again $(MEASURED) $(AGAIN_ARGS)
+again: bench-programs ## measures how late retries of old commands and new bookings affect each other
+	@'$(OPTIMISED)/rotunda-bench' again $(MEASURED) $(AGAIN_ARGS)
 
-bench-moves: programs ## measures how fast a replica moves to another node, and what that costs buyers
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' moves $(MEASURED) $(MOVES_ARGS)
+bench-moves: bench-programs ## measures how fast a replica moves to another node, and what that costs buyers
+	@'$(OPTIMISED)/rotunda-bench' moves $(MEASURED) $(MOVES_ARGS)
 
-picture: setup ## takes the README's pictures of shop, gate and admin page
+picture: toolchain ## takes the README's pictures of shop, gate and admin page
 	@.ci/setup browser
 	@$(CARGO) build $(FLAGS) --bins
 	@$(CARGO) test $(FLAGS) --test e2e -- --ignored --nocapture overview::picture
 	@.ci/setup node
 	@CARGO='$(CARGO)' .ci/stories chaos-tests/pages/pictures.js
 
-goals: programs ## measures the performance goals S1 to S9 (one hour)
+goals: bench-programs ## measures the performance goals S1 to S9 (one hour)
 	@.ci/setup peers || true
-	@$(CARGO) build $(FLAGS) --bins
-	@'$(BIN)/rotunda-bench' goals $(MEASURED) $(GOALS_ARGS)
+	@'$(OPTIMISED)/rotunda-bench' goals $(MEASURED) $(GOALS_ARGS)
 
 chaos: setup ## runs 200 simulated clusters, then every scenario once on real processes (as root: network namespaces, disks that lose power)
-	@$(CARGO) build $(FLAGS) --bins
+	@$(BUILD) --profile optimised --bins
 	@.ci/setup lab || true
-	@'$(BIN)/rotunda-chaos' simulate --seeds 1..200 --minutes 10
-	@'$(BIN)/rotunda-chaos' run --scenario all
+	@'$(OPTIMISED)/rotunda-chaos' simulate --seeds 1..200 --minutes 10
+	@'$(OPTIMISED)/rotunda-chaos' run --scenario all
 
 soak: setup ## injects random faults into real processes for HOURS hours: make soak HOURS=8
-	@$(CARGO) build $(FLAGS) --bins
+	@$(BUILD) --profile optimised --bins
 	@.ci/setup lab || true
-	@'$(BIN)/rotunda-chaos' run --random --seed "$${SEED:-$$(date +%s)}" --for $$(( $(HOURS) * 60 ))
+	@'$(OPTIMISED)/rotunda-chaos' run --random --seed "$${SEED:-$$(date +%s)}" --for $$(( $(HOURS) * 60 ))
 
 # The targets `mutants` and `failpoints` build programs with additional features, and share all dependencies with other
 # builds. The programs are moved to a folder of their own, so that nobody uses them by mistake. That folder is emptied
 # first: cargo's copy of an unchanged program is a hard link to the same file, and `mv` cannot move a file onto itself.
 mutants: setup ## checks that the simulator finds each seeded bug
-	@$(CARGO) build $(FLAGS) --features rotunda-chaos/mutants --bin rotunda-chaos
-	@$(CARGO) test $(FLAGS) --features rotunda-chaos/mutants --test mutants
-	@rm -rf '$(TARGET)/mutants' && mkdir -p '$(TARGET)/mutants' && mv -f '$(BIN)/rotunda-chaos' '$(TARGET)/mutants/'
+	@$(BUILD) --profile optimised --features rotunda-chaos/mutants --bin rotunda-chaos
+	@$(CARGO) test $(FLAGS) --profile optimised --features rotunda-chaos/mutants --test mutants
+	@rm -rf '$(TARGET)/mutants' && mkdir -p '$(TARGET)/mutants' && mv -f '$(OPTIMISED)/rotunda-chaos' '$(TARGET)/mutants/'
 	@'$(TARGET)/mutants/rotunda-chaos' mutants $(MUTANTS_ARGS)
 
-old-programs: setup ## builds the programs of the earlier releases for the tests of upgrades, and prints their folders
+old-programs: toolchain ## builds the programs of the earlier releases for the tests of upgrades, and prints their folders
 	@.ci/released
 	@$(CARGO) build $(FLAGS) --bins
 
-failpoints: setup ## aborts real nodes at each step of the storage, under load, and audits them
+failpoints: toolchain ## aborts real nodes at each step of the storage, under load, and audits them
 	@$(CARGO) build $(FLAGS) --bin rotunda-router
 	@$(CARGO) build $(FLAGS) --features rotunda-node/failpoints --bin rotunda-node
 	@rm -rf '$(TARGET)/failpoints' && mkdir -p '$(TARGET)/failpoints'
 	@cp -f '$(BIN)/rotunda-router' '$(TARGET)/failpoints/' && mv -f '$(BIN)/rotunda-node' '$(TARGET)/failpoints/'
 	@ROTUNDA_BIN_DIR='$(TARGET)/failpoints' $(CARGO) test $(FLAGS) --test e2e -- --ignored --nocapture failpoints::
 
-check: setup fmt scripts clippy doc edges contract-drift dashboards-drift deny ## checks formatting, lints, the pages' JavaScript, docs, dependencies between crates, the API contract and dashboards; edits nothing
+check: toolchain fmt scripts clippy doc edges contract-drift dashboards-drift deny ## checks formatting, lints, the pages' JavaScript, docs, dependencies between crates, the API contract and dashboards; edits nothing
 
 fmt:
 	@$(CARGO) fmt --version >/dev/null 2>&1 || { echo 'rustfmt is missing: rustup component add rustfmt' >&2; exit 1; }
@@ -234,14 +238,14 @@ dashboards-drift:
 	$(CARGO) build $(FLAGS) --quiet --bin rotunda-dashboards
 	'$(BIN)/rotunda-dashboards' --check dashboards
 
-dashboards: setup ## generates the Grafana dashboards from the definitions of the metrics
+dashboards: toolchain ## generates the Grafana dashboards from the definitions of the metrics
 	@$(CARGO) build $(FLAGS) --bin rotunda-dashboards
 	@'$(BIN)/rotunda-dashboards' dashboards
 
-contract-files: setup ## generates router/openapi.json and router/PROBLEMS.md from the code
+contract-files: toolchain ## generates router/openapi.json and router/PROBLEMS.md from the code
 	UPDATE_GOLDEN=1 $(CARGO) test $(FLAGS) --quiet --test contract_files
 
-contract: setup ## tests a demo with schemathesis: every response must match the OpenAPI document
+contract: toolchain ## tests a demo with schemathesis: every response must match the OpenAPI document
 	@.ci/setup contract '$(TARGET)/tools'
 	@$(CARGO) build $(FLAGS) --bins
 	@PATH='$(TARGET)/tools/schemathesis/bin':"$$PATH" chaos-tests/contract/run '$(BIN)' $(CONTRACT_ARGS)
@@ -252,7 +256,7 @@ deb: programs ## builds a Debian package with all four programs (needs cargo-deb
 image: programs ## builds the Docker image rotunda:latest
 	@deploy/docker/build '$(PACKED)'
 
-deploy-check: setup ## tests the systemd units, Debian package, Helm chart and containers, as far as this machine permits: make deploy-check PARTS="helm docker"
+deploy-check: toolchain ## tests the systemd units, Debian package, Helm chart and containers, as far as this machine permits: make deploy-check PARTS="helm docker"
 	@.ci/setup deploy '$(TARGET)/tools' || true
 	@$(CARGO) build $(FLAGS) --bins
 	@deploy/check '$(BIN)' '$(TARGET)/tools' $(PARTS)
@@ -265,7 +269,7 @@ deny:
 	    echo 'cargo-deny is not installed: licences and sources not checked (the crate edges are, by a test).'; \
 	fi
 
-fix: setup ## formats the code, and applies the fixes that clippy and eslint suggest
+fix: toolchain ## formats the code, and applies the fixes that clippy and eslint suggest
 	$(CARGO) clippy $(FLAGS) --all-targets --fix --allow-dirty --allow-staged
 	$(CARGO) fmt --all
 	@.ci/setup node

@@ -4,6 +4,13 @@
 
 fn main() {
     println!("cargo::rerun-if-changed=shim");
+    // Cargo's settings name one RocksDB for all profiles. `.ci/rocksdb` says in the folder's name how it was compiled.
+    println!("cargo::rerun-if-env-changed=ROCKSDB_LIB_DIR");
+    let is_unoptimised = std::env::var("ROCKSDB_LIB_DIR").is_ok_and(|folder| folder.ends_with("-unoptimised"));
+    if is_unoptimised && std::env::var("PROFILE").is_ok_and(|profile| profile == "release") {
+        println!("cargo::error=an optimised build would link the unoptimised RocksDB: run `make setup` first");
+        return;
+    }
     // The headers must be of the same version as the compiled RocksDB, so they come from the crate that compiled it.
     let Ok(rocksdb) = std::env::var("DEP_ROCKSDB_CARGO_MANIFEST_DIR") else {
         println!(

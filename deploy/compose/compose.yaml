@@ -1,6 +1,6 @@
 # Three nodes, two routers, a relay and Prometheus, all on one machine. Build the image first, and choose an admin token:
 #
-#   deploy/docker/build target/debug
+#   make image
 #   cd deploy/compose && (umask 077 && echo "ROTUNDA_ADMIN_TOKEN=$(openssl rand -hex 24)" >>.env)
 #   docker compose up --detach
 #

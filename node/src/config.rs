@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 ///   rotunda-node --node-id 1 --cluster demo --data /var/lib/rotunda/1 --grpc 127.0.0.1:7001 --admin 127.0.0.1:7101
 ///     --peer 1=http://127.0.0.1:7001 --peer 2=http://127.0.0.1:7002 --peer 3=http://127.0.0.1:7003
 #[derive(Clone, Debug, Parser, Serialize)]
-#[command(name = "rotunda-node", version, verbatim_doc_comment)]
+#[command(name = "rotunda-node", version = rotunda_service::version::TEXT, verbatim_doc_comment)]
 pub struct Flags {
     /// TOML file with settings.
     #[arg(long, value_name = "FILE", env = "ROTUNDA_CONFIG")]

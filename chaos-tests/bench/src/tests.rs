@@ -240,3 +240,26 @@ mod nightly {
         }
     }
 }
+
+#[test]
+fn unoptimised_programs_are_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = folder.path().join("rotunda-node");
+    std::fs::write(&node, "#!/bin/sh\necho 'rotunda-node 0.1.0 (unoptimised)'\n").unwrap();
+    std::fs::set_permissions(&node, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+    let refuses = |flags: &[&str]| {
+        let mut bench = std::process::Command::new(rotunda_chaos::binaries::path("rotunda-bench"));
+        let output = bench
+            .arg("strangers")
+            .arg("--bin-dir")
+            .arg(folder.path())
+            .args(flags)
+            .output()
+            .unwrap();
+        // With the flag it fails, too, because the folder has no router.
+        assert!(!output.status.success(), "{output:?}");
+        String::from_utf8_lossy(&output.stderr).contains("next: `make bench`")
+    };
+    assert!(refuses(&[]));
+    assert!(!refuses(&["--allow-unoptimised"]));
+}

@@ -277,6 +277,8 @@ async fn a_link_of_the_demo_signs_one_gate_in_at_every_router_until_it_is_revoke
     let places = [&ready.shop, ready.mailbox.as_ref().unwrap(), &ready.gate, "Admin token"]
         .map(|text| printed.find(text).expect(text));
     assert!(places.is_sorted(), "{printed}");
+    let is_development_build = binaries::folder().ends_with("debug");
+    assert_eq!(printed.contains("PROFILE=optimised"), is_development_build, "{printed}");
 
     let sign_in = async |link: &str| {
         let code = link.split_once("/staff/#").expect("a sign-in link").1;

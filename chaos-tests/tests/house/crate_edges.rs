@@ -186,6 +186,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-protocol",
             "rotunda-relay",
             "rotunda-router",
+            "rotunda-service",
             "rotunda-tls",
         ],
     ),
@@ -238,6 +239,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "rotunda-history",
             "rotunda-mailbox",
             "rotunda-protocol",
+            "rotunda-service",
         ],
     ),
 ];

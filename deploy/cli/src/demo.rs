@@ -197,6 +197,7 @@ async fn run_cluster(
         shards: arguments.shards,
         offer,
         order: order.as_ref(),
+        is_unoptimised: rotunda_service::version::is_unoptimised(&binaries.node),
         leader: leader_process(fleet, &cluster, offer).await,
     };
     say!("{}", banner.text());

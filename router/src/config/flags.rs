@@ -22,7 +22,7 @@ use super::{ByteSize, HttpsSettings};
 /// overrides defaults. SIGTERM and Ctrl-C start a drain: /readyz answers 503, the port closes, and requests in flight
 /// finish.
 #[derive(Debug, Parser, Serialize)]
-#[command(name = "rotunda-router", version, about, long_about)]
+#[command(name = "rotunda-router", version = rotunda_service::version::TEXT, about, long_about)]
 pub(super) struct Flags {
     /// TOML file with settings (also ROTUNDA_CONFIG)
     #[arg(long, value_name = "FILE")]

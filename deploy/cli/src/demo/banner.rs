@@ -24,6 +24,7 @@ pub(crate) struct Banner<'a> {
     pub(crate) order: Option<&'a OrderOffer>,
     /// Process id of the node that leads the offer's shard.
     pub(crate) leader: Option<u32>,
+    pub(crate) is_unoptimised: bool,
 }
 
 impl Banner<'_> {
@@ -93,6 +94,9 @@ impl Banner<'_> {
         } else {
             "stops all processes and deletes data and logs"
         };
+        if self.is_unoptimised {
+            text.push_str("\nThese programs are unoptimised. For full speed: make demo PROFILE=optimised\n");
+        }
         let _ = writeln!(text, "\nCtrl-C {after}.");
         text
     }

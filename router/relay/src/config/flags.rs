@@ -20,7 +20,7 @@ use serde::Serialize;
 /// describes them. On SIGTERM and Ctrl-C the relay records its positions and releases its leases, so that other relays
 /// continue immediately.
 #[derive(Debug, Parser, Serialize)]
-#[command(name = "rotunda-relay", version, about, long_about)]
+#[command(name = "rotunda-relay", version = rotunda_service::version::TEXT, about, long_about)]
 pub(super) struct Flags {
     /// TOML file with settings
     #[arg(long, env = "ROTUNDA_CONFIG", value_name = "FILE")]

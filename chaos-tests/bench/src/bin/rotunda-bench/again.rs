@@ -20,7 +20,7 @@ pub(crate) struct AgainArguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 8)]
     seconds: u64,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 /// Runs the benchmark and prints its results.

@@ -26,7 +26,7 @@ pub(crate) struct BrokersArguments {
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=200))]
     venues: u32,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 /// Runs the benchmark and prints its results.

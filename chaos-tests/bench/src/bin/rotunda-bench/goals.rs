@@ -34,7 +34,7 @@ pub(crate) struct GoalsArguments {
     #[arg(long, value_name = "N", default_value_t = 1.0)]
     scale: f64,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 /// Measures the selected goals and prints the results.

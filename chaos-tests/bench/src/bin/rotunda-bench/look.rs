@@ -15,7 +15,7 @@ pub(crate) struct LookArguments {
     #[arg(long, value_name = "N", default_value_t = 31)]
     days: u16,
     #[command(flatten)]
-    load: LoadArguments,
+    pub(crate) load: LoadArguments,
 }
 
 #[derive(Args, Debug)]
@@ -33,7 +33,7 @@ pub(crate) struct LoadArguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 20)]
     seconds: u64,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 impl LoadArguments {

@@ -20,7 +20,7 @@ pub(crate) struct MailArguments {
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = value_parser!(u16).range(1..=256))]
     connections: u16,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 /// Runs the benchmark and prints its results.

@@ -25,6 +25,8 @@ use mail::MailArguments;
 use moves::MovesArguments;
 use peers::PeersArguments;
 use rotunda_bench::inventory::BenchError;
+use rotunda_chaos::binaries;
+use rotunda_service::version;
 use run::RunArguments;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -74,12 +76,33 @@ enum Command {
     Goals(GoalsArguments),
 }
 
+impl Command {
+    fn common(&self) -> &CommonArguments {
+        match self {
+            Self::Run(arguments) => &arguments.common,
+            Self::Peers(arguments) => &arguments.common,
+            Self::Look(arguments) => &arguments.load.common,
+            Self::Shop(arguments) => &arguments.common,
+            Self::Streams(arguments) => &arguments.common,
+            Self::Strangers(arguments) => &arguments.common,
+            Self::Again(arguments) => &arguments.common,
+            Self::Moves(arguments) => &arguments.common,
+            Self::Brokers(arguments) => &arguments.common,
+            Self::Mail(arguments) => &arguments.common,
+            Self::Goals(arguments) => &arguments.common,
+        }
+    }
+}
+
 // Options of all benchmarks. This is no doc comment, because clap would show it as the description of each command.
 #[derive(Args, Debug)]
 struct CommonArguments {
     /// Directory with rotunda-node and rotunda-router [default: that of this program].
     #[arg(long, value_name = "DIR")]
     bin_dir: Option<PathBuf>,
+    /// Measure the programs even if they are unoptimised.
+    #[arg(long)]
+    allow_unoptimised: bool,
     /// Directory for data and logs, on the disk to measure [default: that for temporary files].
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
@@ -141,7 +164,17 @@ fn print_progress(step: &str) {
 async fn main() -> ExitCode {
     // The simulated opening of a sale needs more connections than the usual soft limit permits.
     let _ = rlimit::increase_nofile_limit(u64::MAX);
-    match Arguments::parse().command {
+    let command = Arguments::parse().command;
+    let common = command.common();
+    let folder = common.bin_dir.clone().unwrap_or_else(binaries::folder);
+    if !common.allow_unoptimised && version::is_unoptimised(&folder.join("rotunda-node")) {
+        return fail(format!(
+            "the programs in {} are unoptimised, and several times slower than shipped ones\n  next: `make bench` \
+             builds and measures optimised ones; --allow-unoptimised measures these",
+            folder.display()
+        ));
+    }
+    match command {
         Command::Run(arguments) => run::run(&arguments).await,
         Command::Peers(arguments) => peers::peers(&arguments).await,
         Command::Look(arguments) => look::look(&arguments).await,

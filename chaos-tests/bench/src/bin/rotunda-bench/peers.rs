@@ -17,7 +17,7 @@ pub(crate) struct PeersArguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 15)]
     seconds: u64,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 /// Measures all databases and prints the results.

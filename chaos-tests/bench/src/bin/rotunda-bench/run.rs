@@ -65,7 +65,7 @@ pub(crate) struct RunArguments {
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 impl RunArguments {

@@ -21,7 +21,7 @@ pub(crate) struct StrangersArguments {
     #[arg(long, value_name = "COUNT/TIME", default_value = "20/1000s")]
     quota: String,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 /// Runs the benchmark and prints its results.

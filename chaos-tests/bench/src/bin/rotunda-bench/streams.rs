@@ -23,7 +23,7 @@ pub(crate) struct StreamsArguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 20)]
     seconds: u64,
     #[command(flatten)]
-    common: CommonArguments,
+    pub(crate) common: CommonArguments,
 }
 
 /// Runs the benchmark and prints its results.
