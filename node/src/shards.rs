@@ -4,6 +4,7 @@ pub mod batcher;
 pub mod command_trace;
 pub mod late_retries;
 pub mod machine;
+pub(crate) mod rules;
 pub mod shard;
 #[cfg(test)]
 mod stop_tests;

@@ -8,7 +8,7 @@ use bytes::BytesMut;
 use futures::{Stream, StreamExt};
 use metrics::{Counter, counter};
 use rotunda_booking::codec;
-use rotunda_booking::command::{Command, CommandIdentity, Operation, Rules};
+use rotunda_booking::command::{Command, CommandIdentity, Operation};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::query::Query;
 use rotunda_overview::HotSlots;
@@ -17,7 +17,7 @@ use rotunda_protocol::proto::booking::booking_server::Booking;
 use rotunda_protocol::proto::booking::{CommandFrame, QueryReply, QueryRequest, ReplyFrame, WatchRequest};
 use rotunda_protocol::rejection::Rejection;
 use rotunda_protocol::trace_context::{FrameTraces, TraceContext};
-use rotunda_protocol::version::{self, PROBES};
+use rotunda_protocol::version::PROBES;
 use rotunda_raft::stop_signal::StopSignal;
 use rotunda_raft_storage::scope;
 use rotunda_telemetry::traces::{Kind, Span};
@@ -29,6 +29,7 @@ use crate::budget::{Budget, MemoryLimit, QUERY_UNIT_BYTES};
 use crate::meta::controller::Meta;
 use crate::shards::batcher::{QueuedReply, ReplyTo, Submission};
 use crate::shards::command_trace::CommandTrace;
+use crate::shards::rules;
 use crate::shards::shard::ShardError;
 use crate::shards::{Shard, Shards};
 
@@ -290,10 +291,8 @@ fn check_command(
     require_version: impl FnOnce(u32) -> Result<(), Rejection>,
 ) -> Result<CommandIdentity, Rejection> {
     let (identity, needs) = codec::check_command(command).map_err(|error| Rejection::malformed(error.to_string()))?;
-    match needs {
-        Rules::V1 => {}
-        Rules::V2 => require_version(version::RULES_V2)?,
-        Rules::V3 => require_version(version::ORDERS)?,
+    if let Some(version) = rules::first_version(needs) {
+        require_version(version)?;
     }
     Ok(identity)
 }
@@ -325,6 +324,7 @@ mod tests {
     use rotunda_booking::catalogue::VenueDefinition;
     use rotunda_protocol::frame::ReplyRecord;
     use rotunda_protocol::rejection::RejectionKind;
+    use rotunda_protocol::version;
 
     use super::*;
 

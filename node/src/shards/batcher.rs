@@ -15,7 +15,6 @@ use rotunda_booking::command::Rules;
 use rotunda_booking::time::Timestamp;
 use rotunda_protocol::frame::ReplyRecord;
 use rotunda_protocol::rejection::Rejection;
-use rotunda_protocol::version;
 use rotunda_raft::critical_task::spawn_critical;
 use rotunda_raft::leadership::Leadership;
 use rotunda_raft::proposal::{PendingWrite, Proposal, Proposer, WriteError, Written};
@@ -24,6 +23,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::command_trace::{CommandTrace, EntryTrace};
+use super::rules;
 use crate::budget::MemoryReservation;
 use crate::clock::stamp::StampClock;
 use crate::clock::wall::WallClock;
@@ -375,11 +375,7 @@ impl Batcher {
 
     /// The newest booking rules that every node of the cluster supports.
     fn rules(&self) -> Rules {
-        match self.store.format() {
-            version::ORDERS.. => Rules::V3,
-            version::RULES_V2.. => Rules::V2,
-            _ => Rules::V1,
-        }
+        rules::newest_in(self.store.format())
     }
 
     /// Counts entries that were refused, or whose outcome is unknown to this node.
