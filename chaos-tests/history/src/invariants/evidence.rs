@@ -8,6 +8,7 @@ use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::codec;
 use rotunda_booking::command::{Command, Entry, Operation, Rules};
 use rotunda_booking::ids::{BookingId, CommandKey, VenueNo};
+use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::{BookingView, Outcome, RefusalCode, Reply};
 use rotunda_booking::query::EventKind;
 use rotunda_booking::relay::FeedEvent;
@@ -97,6 +98,11 @@ impl Step {
         match (&self.command.operation, &self.reply.outcome) {
             (Operation::Hold(_) | Operation::HoldWith(..), Outcome::Booking(view)) => Some(view.id),
             (Operation::Order(_), _) if !self.legs.is_empty() => self.legs.first().map(LegChange::booking),
+            (Operation::Order(command), Outcome::Booking(view))
+                if matches!(**command, OrderCommand::Recipient { .. }) =>
+            {
+                Some(view.id)
+            }
             _ => self.named_booking(),
         }
     }
