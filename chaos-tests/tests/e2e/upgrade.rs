@@ -1,12 +1,13 @@
 //! Upgrades from the first release to the current programs and back, one process at a time, while visitors buy through
 //! two routers without retries. Also raises the cluster version, which determines the formats that the nodes write,
-//! while both releases run.
+//! while both releases run. [`second_release`] has the upgrade from the second release.
 //!
 //! `.ci/released` builds the programs of both releases from the repository's history. If the programs are missing,
 //! the tests report that and pass, except in CI (when `CI` is set), where they fail.
 
 mod catalogue;
 mod moves;
+mod second_release;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -23,7 +23,7 @@ const TILL: Option<&str> = Some("till's session");
 const DOOR: Option<&str> = Some("door's session");
 
 /// The buyers, under whose names the paths of their orders are kept.
-const BUYERS: [&str; 8] = ["ana", "ben", "cleo", "dan", "eva", "finn", "gus", "hana"];
+const BUYERS: [&str; 9] = ["ana", "ben", "cleo", "dan", "eva", "finn", "gus", "hana", "walk-in"];
 
 fn euros(cents: i64) -> Value {
     json!({ "amount": cents, "currency": "EUR" })
@@ -137,10 +137,14 @@ impl Harbour {
 
         let drawer = format!("/v1/venues/{QUAY}/drawers/till/open");
         self.story.post(&drawer, TILL, json!({ "float": euros(10_000) })).await;
-        let afternoon = [(format!("general@{TODAY}T14:00+00:00"), "adult", 1)];
-        let walk_in = self.story.hold(QUAY, "counter", TILL, &afternoon).await;
+        // An order too, because an audit takes a hold that none of its visitors requested for a bug.
+        let line = json!({ "slot": format!("general@{TODAY}T14:00+00:00"), "unit": "adult", "quantity": 1 });
+        let walk_in = json!({ "venue": QUAY, "channel": "counter", "lines": [line] });
+        let walk_in = self.story.post("/v1/orders", TILL, walk_in).await;
+        let path = format!("/v1/orders/{}", text(&walk_in["id"]));
         let cash = json!({ "payment": { "method": "cash", "drawer": "till" } });
-        self.story.confirm(&walk_in, TILL, cash).await;
+        self.story.post(&format!("{path}/confirm"), TILL, cash).await;
+        self.keep("walk-in", path);
     }
 
     /// Leaves work undone: a webhook that waits for a retry, an order whose events no relay has seen, and an order
@@ -214,7 +218,7 @@ impl Harbour {
             read_requests.extend(admin.into_iter().chain(others).map(|path| (path, CHIEF)));
         }
         let purchases = BUYERS.iter().map(|buyer| self.secret(buyer));
-        read_requests.extend(purchases.chain(self.story.bookings.clone()).map(|path| (path, None)));
+        read_requests.extend(purchases.map(|path| (path, None)));
         read_requests
     }
 }
@@ -222,9 +226,7 @@ impl Harbour {
 /// True for the commands that create something under an idempotency key.
 fn is_repeatable(exchange: &Exchange) -> bool {
     let path = exchange.path.as_str();
-    path == "/v1/orders"
-        || path.starts_with("/v1/bookings")
-        || path.starts_with("/v1/admin") && path.ends_with("/gift-cards")
+    path == "/v1/orders" || path.starts_with("/v1/admin") && path.ends_with("/gift-cards")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
