@@ -324,7 +324,6 @@ mod tests {
     use rotunda_booking::catalogue::VenueDefinition;
     use rotunda_protocol::frame::ReplyRecord;
     use rotunda_protocol::rejection::RejectionKind;
-    use rotunda_protocol::version;
 
     use super::*;
 

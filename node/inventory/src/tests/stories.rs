@@ -373,7 +373,7 @@ fn a_watcher_reports_sold_days_and_the_days_they_overlap() {
         PollResult::NoVenue => panic!("no venue"),
     };
     assert_eq!(poll(&shard), [20_000, 20_001, 20_002]);
-    assert_eq!(poll(&shard), []);
+    assert!(poll(&shard).is_empty());
     // The counts cover both ways in which the watcher reads bookings: a few one by one, many with a range scan.
     for count in [1, 7, 8, 250] {
         for (start, days) in [(NOON, vec![20_000]), (late, vec![20_001, 20_002])] {
@@ -383,7 +383,7 @@ fn a_watcher_reports_sold_days_and_the_days_they_overlap() {
             assert_eq!(poll(&shard), days, "{count} bookings");
         }
     }
-    assert_eq!(poll(&shard), []);
+    assert!(poll(&shard).is_empty());
 }
 
 #[test]

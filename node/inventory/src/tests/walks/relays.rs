@@ -304,7 +304,7 @@ fn check_order(record: &OrderRecord, seq: u64, events: &[FeedEvent]) {
         assert_eq!(indexes(kind), refunds);
         assert_eq!(
             sum(kind),
-            refunds.iter().map(|index| order.refunds[*index].amount).sum()
+            refunds.iter().map(|index| order.refunds[*index].amount).sum::<i64>()
         );
     }
     let changes = of_kind(EventKind::OrderContactChanged).count();
