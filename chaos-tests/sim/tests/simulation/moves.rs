@@ -55,6 +55,7 @@ fn kill_after_every_step(victim: Victim) -> Run {
 }
 
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn a_job_survives_a_kill_after_every_step() {
     for victim in [Victim::ShardLeader, Victim::Source, Victim::Target] {
         kill_after_every_step(victim);
@@ -63,6 +64,7 @@ fn a_job_survives_a_kill_after_every_step() {
 
 /// yugabyte#8148
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn new_meta_leader_continues_the_same_job() {
     let run = kill_after_every_step(Victim::MetaLeader);
     let leaders = run.leaders(0);
@@ -79,6 +81,7 @@ fn new_meta_leader_continues_the_same_job() {
 
 /// MongoDB's SERVER-62245
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn several_moves_recover_together() {
     let mut story = Story::new(3, 3, spares(2));
     for (shard, from, to) in [(1, 1, 4), (2, 1, 5), (3, 2, 4)] {
@@ -97,6 +100,7 @@ fn several_moves_recover_together() {
 /// MongoDB's SERVER-45752. The operator loses the answer to the start of a job. Then the meta group's leader is killed
 /// when it has committed the job's end, and before any other node knows that.
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn lost_answer_to_switch_is_resolved() {
     let mut story = Story::new(3, 1, spares(1));
     story.move_replica(10, 1, 3, 4);
@@ -109,6 +113,7 @@ fn lost_answer_to_switch_is_resolved() {
 
 /// tikv#6460. In the second run the target is down from the middle of the first copy until the next job has begun.
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn aborted_copy_does_not_count_for_the_next() {
     for is_killed in [false, true] {
         let mut story = Story::new(3, 1, spares(1));
@@ -143,6 +148,7 @@ fn an_interrupted_snapshot_resumes() {
 
 /// openraft#1351. Invariant I23 checks the members of all groups at the end.
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn parallel_member_changes_leave_no_joint_state() {
     let mut story = Story::new(3, 3, spares(4));
     for node in [1, 2] {
@@ -162,6 +168,7 @@ fn parallel_member_changes_leave_no_joint_state() {
 
 /// cockroach#24067
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn returning_node_deletes_lost_replicas() {
     let mut story = Story::new(3, 3, spares(1));
     let repair = Settings {
@@ -180,6 +187,7 @@ fn returning_node_deletes_lost_replicas() {
 }
 
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn a_node_that_has_left_joins_again_with_its_directory() {
     let mut story = Story::new(3, 3, spares(1));
     story.command(10, Action::Leave { nodes: vec![1] });
@@ -195,6 +203,7 @@ fn a_node_that_has_left_joins_again_with_its_directory() {
 
 /// yugabyte#32697. The visitors pause while all replicas of their shard are replaced, and then repeat old commands.
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn retry_after_move_is_replayed() {
     let mut story = Story::new(3, 1, spares(3));
     let visits = story.plan.visits[0].clone();
@@ -226,6 +235,7 @@ fn retry_after_move_is_replayed() {
 
 /// Node 4 is a voter of shard 2, but gets no new maps. It leads the shard after a move that it has not heard of.
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn a_leader_with_a_stale_map_undoes_no_move() {
     let mut story = Story::new(5, 2, spares(0));
     story.fault(9, FaultKind::Bridge, (4, 1), 26);
@@ -269,6 +279,7 @@ fn a_shard_with_one_replica_moves() {
 
 /// cockroach#106100. Node 3 is the only one of its region.
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn leader_outside_its_region_returns() {
     let mut story = Story::new(5, 3, three_regions());
     story.command(2, survive_region());
@@ -293,6 +304,7 @@ fn leader_outside_its_region_returns() {
 
 /// The first region has three of the seven founders, and the first leaders of the meta group and of a shard.
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn losing_a_region_stops_neither_sales_nor_the_meta_group() {
     let mut story = Story::new(7, 3, three_regions());
     story.command(2, survive_region());

@@ -96,6 +96,7 @@ fn with_events(saved: &SavedHistory, kind: EventKind, change: fn(&mut Vec<FeedEv
 }
 
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn a_run_with_relays_is_repeatable_and_its_corruptions_are_found() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("history.jsonl");

@@ -16,6 +16,7 @@ fn grows_to(nodes: u32) {
 }
 
 #[test]
+#[ignore = "make test-all: simulations of some minutes"]
 fn a_cluster_of_twelve_nodes_sells_and_moves_replicas() {
     grows_to(12);
 }
