@@ -5,7 +5,7 @@
 
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help programs old-programs dashboards dashboards-drift setup toolchain bench-programs demo build test test-all stories nightly bench bench-peers look bench-mail bench-moves bench-shop bench-brokers goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
+.PHONY: help programs old-programs dashboards dashboards-drift setup toolchain bench-programs demo build test test-rules test-all simulations stories nightly bench bench-peers look bench-mail bench-moves bench-shop bench-brokers goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
 .NOTPARALLEL:
 
 CARGO ?= cargo
@@ -106,11 +106,19 @@ bench-programs: programs
 test: toolchain ## tests the product with the tools that a build needs; lists the tests that it skips, and the commands that run them
 	@CARGO='$(CARGO)' .ci/tests quick $(TEST_ARGS)
 
-test-all: toolchain ## runs all tests except the nightly ones; first lists and installs a browser, Prometheus, nftables and more
+# The package `rotunda` has no library to test. Selecting it gives the dependencies the features of the other builds.
+test-rules: toolchain ## tests only the state machine, which is the quickest way after a change of a rule: make test-rules TEST_ARGS=golden
+	@$(CARGO) test --locked -p rotunda-inventory -p rotunda --lib $(TEST_ARGS)
+
+test-all: setup ## runs all tests except the nightly ones; first lists and installs a browser, Prometheus, nftables and more
 	@.ci/setup tools '$(TARGET)/tools' || true
 	@.ci/released >/dev/null || true
 	@PATH='$(TARGET)/tools':"$$PATH" CARGO='$(CARGO)' .ci/tests all; status=$$?; \
+	    CARGO='$(CARGO)' .ci/tests simulations || status=$$?; \
 	    CARGO='$(CARGO)' .ci/stories --if-possible && exit $$status
+
+simulations: setup ## runs all tests of the simulator, also the long ones, with an optimised build
+	@CARGO='$(CARGO)' .ci/tests simulations $(TEST_ARGS)
 
 stories: toolchain ## uses the web pages in Chromium, on clusters of real processes; first installs Chromium, fonts and Node.js
 	@.ci/setup browser || true
