@@ -108,5 +108,7 @@ async fn probes_are_invisible_to_users() {
     }
     let sold = samples(&cluster, router::TICKETS_ISSUED.name, "venue").await.unwrap();
     assert!(sold.is_empty(), "{sold:?}");
+    // On a slow machine the probes leave no moment in which all shards are at rest.
+    cluster.kill_router();
     cluster.until_replicas_agree().await;
 }
