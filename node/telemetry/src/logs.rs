@@ -35,7 +35,11 @@ const SHORT_NAMES: &[(&str, &str)] = &[
     ("router", "rotunda_front"),
     ("router", "rotunda_sales"),
     ("router", "rotunda_office"),
-    // The name of the program covers its crates, too.
+    // The name of a program or of the client library covers its crates, too.
+    ("rotunda_node", "rotunda_node"),
+    ("rotunda_node", "rotunda_raft::"),
+    ("rotunda_protocol", "rotunda_protocol"),
+    ("rotunda_protocol", "rotunda_grpc"),
     ("rotunda_router", "rotunda_router"),
     ("rotunda_router", "rotunda_front"),
     ("rotunda_router", "rotunda_sales"),

@@ -42,6 +42,7 @@ impl Buffer {
 #[test]
 fn short_names_stand_for_our_own_parts() {
     assert_eq!(expand_name("node=debug"), "rotunda_node=debug,rotunda_raft::=debug");
+    assert_eq!(expand_name("rotunda_node=debug"), expand_name("node=debug"));
     assert_eq!(expand_name("protocol=warn"), "rotunda_protocol=warn,rotunda_grpc=warn");
     assert_eq!(expand_name("raft=warn"), "openraft=warn");
     assert_eq!(
