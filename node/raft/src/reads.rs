@@ -71,7 +71,7 @@ impl Reads {
         }
         let (waiter, confirmed) = oneshot::channel();
         match self.queue.try_send(waiter) {
-            Ok(()) => confirmed.await.unwrap_or_else(|_| Err(ReadRefusal::NotLeader(None))),
+            Ok(()) => confirmed.await.unwrap_or(Err(ReadRefusal::NotLeader(None))),
             Err(mpsc::error::TrySendError::Full(_)) => Err(ReadRefusal::Overloaded),
             Err(mpsc::error::TrySendError::Closed(_)) => Err(ReadRefusal::NotLeader(None)),
         }

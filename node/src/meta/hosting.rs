@@ -81,10 +81,7 @@ impl Controller {
             let shard = self.start_replica(id, record, started).await?;
             let is_first = map.established_replicas(id).next() == Some((replica, node));
             if is_first && is_founding(map, id, replica) {
-                shard
-                    .group
-                    .bootstrap(map.established_replicas(id).into_iter().collect())
-                    .await?;
+                shard.group.bootstrap(map.established_replicas(id).collect()).await?;
             }
         }
         Ok(())

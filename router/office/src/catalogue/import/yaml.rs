@@ -75,14 +75,12 @@ fn is_about_shape(error: &serde_saphyr::Error) -> bool {
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
     use super::*;
-    use rotunda_booking::catalogue::NetworkDescription;
 
     const NETWORK: &str = include_str!("../../../../../deploy/config/meridian.yaml");
 
     #[test]
     fn meridian_network_is_parsed_completely() {
-        let file = parse(NETWORK.as_bytes()).unwrap();
-        let description = NetworkDescription::from(file);
+        let description = parse(NETWORK.as_bytes()).unwrap();
         assert_eq!(description.network.id, "meridian");
         assert_eq!(description.venues.len(), 10);
         assert_eq!(description.bundles.len(), 2);
