@@ -71,18 +71,13 @@ async fn a_lost_quorum_is_reported_everywhere() {
     until_gauge(&cluster, 1, &metrics::RAFT_HAS_LEADER, 1.0).await;
 
     cluster.kill(3);
-    let at_risk = until_verdict(
-        &cluster,
-        &["NOT WELL: node 3 has not answered since", "have 2 of 3 replicas"],
-    )
-    .await;
-    assert!(
-        at_risk["verdict"]
-            .as_str()
-            .unwrap()
-            .ends_with("8 of 8 shards can be booked"),
-        "{at_risk:#}"
-    );
+    // The shards that node 3 has led cannot be booked until they have elected a leader.
+    let degraded = [
+        "NOT WELL: node 3 has not answered since",
+        "have 2 of 3 replicas",
+        "8 of 8 shards can be booked",
+    ];
+    let at_risk = until_verdict(&cluster, &degraded).await;
     // The command is refused immediately instead of after its timeout.
     let drained = rotunda(&cluster, &["node", "drain", "1", "--timeout", "3600"]);
     assert_eq!(drained.status.code(), Some(1));
