@@ -47,6 +47,7 @@ async fn until_waiting_for_removal(cluster: &Cluster, lost: u32) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "make test-all: nodes are killed and restarted under load"]
 async fn a_node_that_lost_its_disk_is_replaced() {
     let (mut cluster, hot, offers) = selling_cluster().await;
     let traffic = Traffic::start(&cluster.http_url(), VISITORS, Behaviour::Buying, &hot.offer, &offers);

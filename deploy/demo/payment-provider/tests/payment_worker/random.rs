@@ -16,8 +16,9 @@ use crate::museums::{AZULEJO, COACHES, DAY, HOUR, MINUTE, MUSEUMS, TIDES};
 use crate::webhooks::deliver;
 use crate::world::World;
 
-/// Number of histories.
+/// Number of histories, and how many of them `make test` runs.
 const HISTORIES: u64 = 2_000;
+const SAMPLE: u64 = 200;
 /// Maximum number of orders in a history.
 const ORDERS: usize = 3;
 /// Maximum number of simulated minutes after the faults have ended, until all orders must be settled.
@@ -304,9 +305,20 @@ impl Drop for Seed {
 }
 
 #[test]
+fn money_and_tickets_agree_after_a_sample_of_histories() {
+    check_histories(SAMPLE, 0);
+}
+
+#[test]
+#[ignore = "make test-all: thousands of histories of payments"]
 fn money_and_tickets_agree_after_any_history() {
+    check_histories(HISTORIES, HISTORIES as usize / 100);
+}
+
+/// Each kind of outcome must occur more than `least` times.
+fn check_histories(histories: u64, least: usize) {
     let mut seen = Seen::default();
-    for seed in 0..HISTORIES {
+    for seed in 0..histories {
         let _seed = Seed(seed);
         if let Err(problem) = History::new(seed, false).run(&mut seen) {
             // The same history again, with a trace.
@@ -316,7 +328,6 @@ fn money_and_tickets_agree_after_any_history() {
             panic!("{}\n{problem}", trace.join("\n"));
         }
     }
-    let least = HISTORIES as usize / 100;
     let counts = [seen.done, seen.aborted, seen.refunded, seen.owed, seen.exchanged];
     assert!(counts.iter().all(|count| *count > least), "{seen:?}");
 }
