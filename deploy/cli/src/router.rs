@@ -438,6 +438,29 @@ mod tests {
     }
 
     #[test]
+    fn a_single_invalid_field_is_shown_once() {
+        let body = br#"{"code":"invalid_body","detail":"In `/venues/0`: unknown field `nmae`.",
+            "errors":[{"pointer":"/venues/0","detail":"unknown field `nmae`"}]}"#;
+        let router = RouterClient::new("http://127.0.0.1:1/", None, None).unwrap();
+        let failure = problem_error(StatusCode::UNPROCESSABLE_ENTITY, body).into_failure(&router, "import");
+        let text = format!("{failure:?}");
+        assert_eq!(text.matches("unknown field").count(), 1, "{text}");
+        assert!(text.contains("/venues/0: unknown field `nmae`"), "{text}");
+    }
+
+    #[test]
+    fn a_token_without_its_network_is_refused_with_the_option() {
+        let body = br#"{"code":"invalid_body","errors":[{"pointer":"/network","detail":"it is required"}]}"#;
+        let router = RouterClient::new("http://127.0.0.1:1/", None, None).unwrap();
+        let error = problem_error(StatusCode::UNPROCESSABLE_ENTITY, body);
+        let text = format!(
+            "{:?}",
+            crate::token::creation_failure(error, &router, "creating", "gate-1")
+        );
+        assert!(text.contains("--network NETWORK"), "{text}");
+    }
+
+    #[test]
     fn an_error_without_a_problem_document_keeps_its_status() {
         let RouterError::Rejected(problem) = problem_error(StatusCode::BAD_GATEWAY, b"<html>") else {
             panic!("a refusal")

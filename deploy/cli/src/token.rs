@@ -96,13 +96,15 @@ async fn link(arguments: &TokenLinkArguments) -> Result<(), Failure> {
 }
 
 /// Without a response the token may exist, with a secret that nobody knows.
-fn creation_failure(error: RouterError, router: &RouterClient, what: &str, name: &str) -> Failure {
-    let is_unclear = error.is_temporary();
+pub(crate) fn creation_failure(error: RouterError, router: &RouterClient, what: &str, name: &str) -> Failure {
+    let (is_unclear, lacks_network) = (error.is_temporary(), error.is_about("/network"));
     let failure = error.into_failure(router, what);
     if is_unclear {
         failure.next(format!(
             "check rotunda token list; if `{name}` exists, revoke it and create a token with another name"
         ))
+    } else if lacks_network {
+        failure.next("run the same command again with --network NETWORK, the id of an imported network")
     } else {
         failure
     }

@@ -75,6 +75,11 @@ impl RouterError {
         }
     }
 
+    /// Whether the router has refused this field of the request.
+    pub(crate) fn is_about(&self, pointer: &str) -> bool {
+        matches!(self, RouterError::Rejected(problem) if problem.errors.iter().any(|field| field.pointer == pointer))
+    }
+
     /// Converts the error to the command's failure, with the next step.
     pub(crate) fn into_failure(self, router: &RouterClient, what: &str) -> Failure {
         match self {
@@ -119,7 +124,9 @@ impl Problem {
             format!(" ({})", self.code)
         };
         let mut failure = Failure::failed(format!("{what}: {} {}{code}", self.status, self.title));
-        if !self.detail.is_empty() {
+        // The summary of a single invalid field often repeats it.
+        let is_repeated = matches!(&self.errors[..], [only] if self.detail.ends_with(&format!(": {}.", only.detail)));
+        if !self.detail.is_empty() && !is_repeated {
             failure = failure.detail(self.detail);
         }
         for field in self.errors {
