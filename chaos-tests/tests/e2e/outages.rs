@@ -78,6 +78,8 @@ async fn a_lost_quorum_is_reported_everywhere() {
         "8 of 8 shards can be booked",
     ];
     let at_risk = until_verdict(&cluster, &degraded).await;
+    let verdict = at_risk["verdict"].as_str().unwrap();
+    assert!(verdict.ends_with("8 of 8 shards can be booked"), "{at_risk:#}");
     // The command is refused immediately instead of after its timeout.
     let drained = rotunda(&cluster, &["node", "drain", "1", "--timeout", "3600"]);
     assert_eq!(drained.status.code(), Some(1));
