@@ -19,12 +19,12 @@ use crate::record::{self, StoredIdentity};
 /// version with `rotunda cluster version finalize --to 4`.
 ///
 /// Since format 6, the logs and rows of shards follow the second version of the booking rules; since format 7, the
-/// third.
-pub const FORMATS: RangeInclusive<u32> = 3..=7;
+/// third; since format 8, the fourth.
+pub const FORMATS: RangeInclusive<u32> = 3..=8;
 
 /// The formats that the rows of a backup can have. A program can only restore formats that it knows. Backups of the
 /// first release have format 4.
-pub const ROW_FORMATS: [u32; 3] = [4, 6, 7];
+pub const ROW_FORMATS: [u32; 4] = [4, 6, 7, 8];
 
 /// The format of the rows in a cluster of this version.
 #[must_use]
@@ -32,7 +32,8 @@ pub const fn row_format(cluster_version: u32) -> u32 {
     match cluster_version {
         ..6 => ROW_FORMATS[0],
         6 => ROW_FORMATS[1],
-        7.. => ROW_FORMATS[2],
+        7 => ROW_FORMATS[2],
+        8.. => ROW_FORMATS[3],
     }
 }
 

@@ -25,11 +25,13 @@ pub enum Rules {
     V2 = 2,
     /// The rules from cluster version 7 on, which support orders.
     V3 = 3,
+    /// The rules from cluster version 8 on.
+    V4 = 4,
 }
 
 impl Rules {
     /// The newest rules that this binary knows.
-    pub const NEWEST: Self = Self::V3;
+    pub const NEWEST: Self = Self::V4;
 
     /// The rules with this number, if this binary knows them.
     #[must_use]
@@ -38,6 +40,7 @@ impl Rules {
             1 => Some(Self::V1),
             2 => Some(Self::V2),
             3 => Some(Self::V3),
+            4 => Some(Self::V4),
             _ => None,
         }
     }

@@ -1,7 +1,7 @@
 //! Money is an `i64` count of minor units (cents) of one currency. There are no fractions, floats or exchange rates.
 //!
 //! The apply path (the code that applies log entries) prices booking lines with these functions. Only
-//! [`currency_digits`] uses a currency table, and only the importer calls it: the catalogue stores the result, since
+//! [`currency_digits`] uses a library's table of currencies, and only the importer calls it: the catalogue stores the result, since
 //! two versions of the binary may have different tables.
 
 /// Tax contained in `total`, where `total` includes it: `total x bp / (10000 + bp)`, rounded half away from zero.
@@ -53,6 +53,78 @@ pub fn split(total: i64, weights: &[i64]) -> Vec<i64> {
         parts[part] += 1;
     }
     parts
+}
+
+/// Like [`split`], but the parts are multiples of `step` as far as `total` is one. The rest goes to the largest part.
+#[must_use]
+pub fn split_in_steps(total: i64, weights: &[i64], step: i64) -> Vec<i64> {
+    let mut parts: Vec<i64> = split(total / step, weights).iter().map(|part| part * step).collect();
+    if let Some(largest) = parts.iter_mut().rev().max() {
+        *largest += total % step;
+    }
+    parts
+}
+
+/// `amount`, rounded to a multiple of `step`, half away from zero.
+#[must_use]
+pub fn round_to(amount: i64, step: i64) -> i64 {
+    amount.saturating_add(amount.signum() * (step / 2)) / step * step
+}
+
+/// Which amounts of a currency can be paid, in minor units of ISO 4217.
+///
+/// Replicas compute prices with this table, so it is part of the booking rules: after a release, a number may only
+/// change for entries of newer rules.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Payable {
+    /// The smallest payment that a provider takes: <https://docs.stripe.com/currencies>. Stripe converts a currency for
+    /// which it states no minimum, so these have a little more than half a US dollar.
+    pub minimum: i64,
+    /// A provider takes and refunds only multiples of this.
+    pub step: i64,
+    /// The smallest coin in use.
+    pub coin: i64,
+}
+
+impl Payable {
+    /// The amounts for a code of ISO 4217, in capitals.
+    #[must_use]
+    pub fn of(currency: &str) -> Self {
+        let (minimum, step, coin) = match currency {
+            "GBP" => (30, 1, 1),
+            "AUD" | "BRL" | "CAD" | "CHF" | "SGD" => (50, 1, 5),
+            "NZD" => (50, 1, 10),
+            "INR" => (50, 1, 100),
+            "ISK" => (100, 1, 1),
+            "PLN" | "RON" => (200, 1, 1),
+            "MYR" => (200, 1, 5),
+            "AED" => (200, 1, 25),
+            "ILS" => (250, 1, 10),
+            "DKK" => (250, 1, 50),
+            "NOK" | "SEK" => (300, 1, 100),
+            "HKD" => (400, 1, 10),
+            "CNY" => (500, 1, 10),
+            "CLP" | "KRW" => (900, 1, 10),
+            "MXN" => (1_000, 1, 10),
+            "THB" => (1_000, 1, 25),
+            "ZAR" => (1_200, 1, 10),
+            "CZK" => (1_500, 1, 100),
+            "KES" | "NPR" => (9_000, 1, 100),
+            "HUF" => (17_500, 1, 500),
+            "BHD" | "KWD" | "OMR" => (250, 10, 5),
+            "JOD" => (450, 10, 10),
+            "TND" => (2_000, 10, 10),
+            "MGA" => (300_000, 100, 100),
+            _ => (50, 1, 1),
+        };
+        Self { minimum, step, coin }
+    }
+
+    /// Whether a provider takes a payment of this amount.
+    #[must_use]
+    pub fn is_payable_online(self, amount: i64) -> bool {
+        amount >= self.minimum && amount % self.step == 0
+    }
 }
 
 /// Digits of the minor unit of an ISO 4217 currency (JPY 0, EUR 2, KWD 3), or `None` if the code does not denote a

@@ -373,7 +373,7 @@ mod tests {
             })
             .collect();
         metadata.sort();
-        let version = format!("{}+formats.3-7", env!("CARGO_PKG_VERSION"));
+        let version = format!("{}+formats.3-8", env!("CARGO_PKG_VERSION"));
         let expected = [
             ("rotunda-cluster", "meridian"),
             ("rotunda-from", "1"),

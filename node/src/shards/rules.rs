@@ -10,6 +10,7 @@ pub(crate) const fn first_version(rules: Rules) -> Option<u32> {
         Rules::V1 => None,
         Rules::V2 => Some(version::RULES_V2),
         Rules::V3 => Some(version::ORDERS),
+        Rules::V4 => Some(version::RULES_V4),
     }
 }
 

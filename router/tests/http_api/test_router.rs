@@ -20,7 +20,7 @@ use rotunda_front::claim_keys::{ClaimKeySetting, PublicKey};
 use rotunda_front::duration::DurationSetting;
 use rotunda_front::state::RouterState;
 use rotunda_payments::Provider;
-use rotunda_protocol::version::ORDERS;
+use rotunda_protocol::version::RULES_V4;
 use rotunda_router::api;
 use rotunda_router::config::Config;
 use tower::ServiceExt;
@@ -133,7 +133,7 @@ impl TestRouter {
     /// A router whose cluster has the catalogue of the Meridian network, and a version that supports orders.
     pub(crate) async fn with_orders(config: Config) -> Self {
         let router = Self::empty(config);
-        router.cluster.raise_version(ORDERS);
+        router.cluster.raise_version(RULES_V4);
         router.import_catalogue().await
     }
 

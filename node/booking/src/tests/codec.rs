@@ -94,7 +94,7 @@ fn every_variant_of_commands_round_trips_and_keeps_its_released_version() {
 proptest! {
     #[test]
     fn entries_round_trip(
-        rules in prop::sample::select(&[Rules::V1, Rules::V2, Rules::V3][..]),
+        rules in prop::sample::select(&[Rules::V1, Rules::V2, Rules::V3, Rules::V4][..]),
         stamp in value(),
         commands in prop::collection::vec(command(), 0..4),
     ) {

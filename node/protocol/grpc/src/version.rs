@@ -2,7 +2,7 @@
 //! the meta group stores and the shard map carries. The format number of a data directory has the same meaning.
 //!
 //! Each binary can read a range of versions, [`Formats::OURS`]. A node reports this range as build metadata in the
-//! version of its binary, such as `0.1.0+formats.3-7`, when it registers. The founding nodes of a cluster are
+//! version of its binary, such as `0.1.0+formats.3-8`, when it registers. The founding nodes of a cluster are
 //! members before they register, so at first their ranges are unknown.
 //!
 //! Code that writes a newer format first checks the cluster's version. The version is raised once every node can read
@@ -50,6 +50,10 @@ pub const RELAYS: u32 = ORDERS;
 /// From this version on, the meta group stores zones, regions and jobs that move replicas, and has at most five voters.
 pub const PLACEMENT: u32 = ORDERS;
 
+/// From this version on, log entries name the fourth version of the rules, and may contain operations that were
+/// introduced with it.
+pub const RULES_V4: u32 = 8;
+
 /// Former name of [`INITIAL_VERSION`].
 #[deprecated(note = "renamed to `INITIAL_VERSION`")]
 pub const BEFORE: u32 = INITIAL_VERSION;
@@ -74,7 +78,7 @@ impl Formats {
     /// The range of this binary.
     pub const OURS: Self = Self {
         oldest: INITIAL_VERSION,
-        newest: ORDERS,
+        newest: RULES_V4,
     };
 
     /// Assumed for a node that has not reported its range: only the oldest version, so the cluster's version is not
@@ -154,7 +158,7 @@ mod tests {
     #[test]
     fn a_range_survives_the_version_string_and_an_invalid_one_counts_as_unknown() {
         let text = Formats::OURS.stated_with("0.1.0");
-        assert_eq!(text, "0.1.0+formats.3-7");
+        assert_eq!(text, "0.1.0+formats.3-8");
         assert_eq!((Formats::of(&text), release(&text)), (Formats::OURS, "0.1.0"));
         for version in [
             "",
