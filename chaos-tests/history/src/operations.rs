@@ -35,6 +35,8 @@ impl OpKind {
             | Operation::RetireTicketKey { .. }
             | Operation::OpenDrawer { .. }
             | Operation::CloseDrawer { .. }
+            | Operation::MoveCash { .. }
+            | Operation::Owed(_)
             | Operation::CancelVisits { .. }
             | Operation::Probe(_)
             | Operation::Relay(_)

@@ -1,5 +1,6 @@
 //! The staff of a simulation with commerce. A manager issues, adjusts and blocks gift cards, changes the limits of promo
-//! codes, and edits catalogues. A cashier sells gift cards and takes some back. An accountant reads the invoices.
+//! codes, and edits catalogues. A cashier sells gift cards and takes some back, moves cash, and pays out
+//! what is owed. An accountant reads the invoices.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,9 @@ use rotunda_booking::command::{
 };
 use rotunda_booking::goods::GoodRequest;
 use rotunda_booking::ids::{BookingId, CommandKey, VenueNo};
+use rotunda_booking::orders::DebitSource;
 use rotunda_booking::outcome::{BookingView, Outcome};
+use rotunda_booking::owed::{OwedCommand, OwedQuery, SettledBy};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::vouchers::{
     Discount, GiftCardChange, GiftCardCode, IssueReason, PromoCodeChange, Voucher, VoucherAnswer, VoucherCommand,
@@ -129,13 +132,15 @@ impl Staff {
             let Some((venue, _)) = self.rng.pick(&self.venues).copied() else {
                 break;
             };
-            match self.rng.below(16) {
+            match self.rng.below(19) {
                 0 => self.issue_card(venue).await,
                 1..3 => self.sell_card(venue).await,
                 3 => self.take_card_back().await,
                 4..8 => self.change_card().await,
                 8..11 => self.change_limit().await,
                 11..13 => self.edit_catalogue(venue).await,
+                13 => self.move_cash(venue).await,
+                14..16 => self.pay_out(venue).await,
                 _ => self.read_documents().await,
             };
         }
@@ -255,6 +260,38 @@ impl Staff {
             payment: Some(Payment::Card),
         };
         self.submit(booking.venue, cancel).await.map(drop)
+    }
+
+    async fn move_cash(&mut self, venue: VenueNo) -> Option<()> {
+        let (drawer, note) = (DRAWER.to_owned(), String::new());
+        let amount = self.rng.below(10_000) as i64 - 5_000;
+        self.submit(venue, Operation::MoveCash { drawer, amount, note })
+            .await
+            .map(drop)
+    }
+
+    /// Pays out what the counter owes for one order. Refunds that a provider could not deliver are left to `settle`.
+    async fn pay_out(&mut self, venue: VenueNo) -> Option<()> {
+        self.submit(venue, Operation::Owed(OwedCommand::Update)).await?;
+        let query = OwedQuery::Page { from: 0, limit: 8 };
+        let Answer::Owed(page) = self.query(Query::Owed { venue, query }).await? else {
+            return None;
+        };
+        let seq = self.rng.pick(&page.owed)?.number;
+        let Answer::Order(view) = self.query(Query::OrderNumber { venue, seq }).await? else {
+            return None;
+        };
+        let at_counter = view.order.debits.iter().map(|source| match source {
+            DebitSource::Counter(counter) => counter.owed,
+            DebitSource::Voucher(_) => 0,
+        });
+        let drawer = DRAWER.to_owned();
+        let settle = OwedCommand::Settle {
+            booking: seq,
+            amount: Some(at_counter.sum()),
+            by: SettledBy::Counter(Payment::Cash { drawer }),
+        };
+        self.submit(venue, Operation::Owed(settle)).await.map(drop)
     }
 
     async fn edit_catalogue(&mut self, venue: VenueNo) -> Option<()> {

@@ -267,7 +267,7 @@ async fn invalid_restore_is_refused_before_anything_is_written() {
     let error = restore(&location, ID, &new_cluster(&into), &silent).await.unwrap_err();
     assert!(matches!(error, BackupError::DirectoryNotEmpty(_)), "{error}");
     let rows = Manifest {
-        row_format: ROW_FORMATS[2] + 1,
+        row_format: ROW_FORMATS[ROW_FORMATS.len() - 1] + 1,
         ..manifest
     };
     write(&location, rows).await;

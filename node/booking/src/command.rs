@@ -8,6 +8,7 @@ use crate::codec::wire::Wire;
 use crate::goods::GoodRequest;
 use crate::ids::{BookingId, CommandKey, SlotRef, VenueNo};
 use crate::orders::OrderCommand;
+use crate::owed::OwedCommand;
 use crate::relay::RelayCommand;
 use crate::time::{ServiceDay, Timestamp};
 use crate::vouchers::VoucherCommand;
@@ -76,6 +77,12 @@ pub struct Command {
 }
 
 impl Command {
+    /// Whether a counter, a manager or an operator has sent the command.
+    #[must_use]
+    pub fn is_by_staff(&self) -> bool {
+        self.actor.as_ref().is_some_and(|actor| actor.role.is_staff())
+    }
+
     /// The fields that identify a retry.
     #[must_use]
     pub fn identity(&self) -> CommandIdentity {
@@ -222,8 +229,8 @@ pub enum Operation {
         booking: BookingId,
         /// Numbers of the slot lines and goods to cancel (see [`crate::goods`]); empty for all that remain.
         lines: Vec<u16>,
-        /// How the money is refunded. `None`: out of the cash drawer that received it, if the booking was paid in cash;
-        /// otherwise the venue still owes it to the buyer.
+        /// How the money is refunded. `None`: out of the cash drawer that received it, if staff cancel a booking that
+        /// was paid in cash; otherwise the venue still owes it to the buyer.
         payment: Option<Payment>,
     },
     /// Expire holds of the venue whose deadline has passed, and cancel the bookings of tours that have too few visitors
@@ -245,8 +252,8 @@ pub enum Operation {
         nonce: u64,
         /// The new lines.
         lines: Vec<LineRequest>,
-        /// How the difference is paid or refunded. `None`: with the cash drawer that received the payment, if the
-        /// booking was paid in cash; otherwise the difference stays owed.
+        /// How the difference is paid or refunded. `None`: with the cash drawer that received the payment, if staff
+        /// exchange a booking that was paid in cash; otherwise the difference stays owed.
         payment: Option<Payment>,
     },
     /// Check a ticket at an online gate and, if it is valid, record the entry or exit.
@@ -336,6 +343,19 @@ pub enum Operation {
     /// Replace the venue's catalogue, unless somebody else has changed it in the meantime.
     #[wire(45, since = V3)]
     EditCatalogue(Box<CatalogueEdit>),
+    /// Put cash into an open drawer, or take some out, without a sale.
+    #[wire(52, since = V4)]
+    MoveCash {
+        /// Id of the drawer.
+        drawer: String,
+        /// In minor units; negative if it is taken out.
+        amount: i64,
+        /// The reason, for the audit log.
+        note: String,
+    },
+    /// Update or settle what buyers and the venue owe each other.
+    #[wire(53, since = V4)]
+    Owed(OwedCommand),
 }
 
 /// See [`Operation::EditCatalogue`].
@@ -406,6 +426,8 @@ impl Operation {
             Self::RetireTicketKey { .. } => "retire_ticket_key",
             Self::OpenDrawer { .. } => "open_drawer",
             Self::CloseDrawer { .. } => "close_drawer",
+            Self::MoveCash { .. } => "move_cash",
+            Self::Owed(command) => command.name(),
             Self::CancelVisits { .. } => "cancel_visits",
             Self::Probe(_) => "probe",
             Self::Order(command) => command.name(),
@@ -456,6 +478,14 @@ pub enum Payment {
     /// By card, at the counter's terminal.
     #[wire(1, since = V1)]
     Card,
+    /// A part by card, and the rest in cash. Only for a sale.
+    #[wire(2, since = V4)]
+    Split {
+        /// Id of the drawer.
+        drawer: String,
+        /// The part that is paid by card, in minor units.
+        card: i64,
+    },
 }
 
 /// The request of an [`Operation::Hold`].

@@ -38,8 +38,14 @@ pub enum Account {
     Donations = 9,
     /// What the museums owe the holders of gift cards. The postings of a network's venues add up to the balances.
     GiftCards = 10,
-    /// Gift cards that the museum has given away, and corrections of their balances.
+    /// Gift cards that the museum has given away, corrections of their balances, and owed amounts that were written off.
     Goodwill = 11,
+    /// What cash payments were rounded by, because the currency has no coin for every minor unit.
+    Rounding = 12,
+    /// Cash outside of the drawers: what was taken out of them, less what was put in.
+    Safe = 13,
+    /// Transfers that have settled owed amounts.
+    Bank = 14,
 }
 
 impl Account {
@@ -57,6 +63,9 @@ impl Account {
         Self::Donations,
         Self::GiftCards,
         Self::Goodwill,
+        Self::Rounding,
+        Self::Safe,
+        Self::Bank,
     ];
 
     /// The account's name in JSON responses, such as `cash_difference`.
@@ -75,6 +84,9 @@ impl Account {
             Self::GiftCards => "gift_cards",
             Self::Goodwill => "goodwill",
             Self::Donations => "donations",
+            Self::Rounding => "rounding",
+            Self::Safe => "safe",
+            Self::Bank => "bank",
         }
     }
 }
@@ -93,14 +105,16 @@ pub enum Reason {
     TourCancelled = 3,
     /// A drawer was counted and closed.
     DrawerClosed = 4,
-    /// A payment for an order was captured.
+    /// An order or an owed amount was paid, or a payment in cash was rounded.
     Payment = 5,
-    /// A payment for an order was refunded, wholly or in part, or its refund failed and is owed again.
+    /// An order or an owed amount was refunded, a refund in cash was rounded, or a refund failed and is owed again.
     Refund = 6,
     /// A payment provider charged a fee for a payment, a refund or a dispute, or returned a fee.
     Fee = 7,
     /// Staff issued a gift card without selling it, or corrected its balance.
     GiftCard = 8,
+    /// Cash was put into a drawer or taken out of it, without a sale.
+    CashMoved = 9,
 }
 
 impl Reason {
@@ -115,6 +129,7 @@ impl Reason {
         Self::Refund,
         Self::Fee,
         Self::GiftCard,
+        Self::CashMoved,
     ];
 
     /// The reason's name in JSON responses, such as `tour_cancelled`.
@@ -130,6 +145,7 @@ impl Reason {
             Self::Refund => "refund",
             Self::Fee => "fee",
             Self::GiftCard => "gift_card",
+            Self::CashMoved => "cash_moved",
         }
     }
 }

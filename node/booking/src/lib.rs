@@ -33,6 +33,7 @@ pub mod money;
 mod mutant;
 pub mod orders;
 pub mod outcome;
+pub mod owed;
 pub mod pricing;
 pub mod query;
 pub mod reference;

@@ -65,10 +65,23 @@ pub fn split_in_steps(total: i64, weights: &[i64], step: i64) -> Vec<i64> {
     parts
 }
 
+/// Splits a discount over prices with [`split_in_steps`]. No part exceeds its price.
+#[must_use]
+pub fn take_off(discount: i64, prices: &[i64], step: i64) -> Vec<i64> {
+    let parts = split_in_steps(discount, prices, step).into_iter().zip(prices);
+    parts.map(|(part, price)| part.min(*price)).collect()
+}
+
 /// `amount`, rounded to a multiple of `step`, half away from zero.
 #[must_use]
 pub fn round_to(amount: i64, step: i64) -> i64 {
     amount.saturating_add(amount.signum() * (step / 2)) / step * step
+}
+
+/// The smallest multiple of `step` from `amount` on. `amount` must not be negative.
+#[must_use]
+pub fn round_up(amount: i64, step: i64) -> i64 {
+    amount.saturating_add(step - 1) / step * step
 }
 
 /// Which amounts of a currency can be paid, in minor units of ISO 4217.
@@ -118,6 +131,12 @@ impl Payable {
             _ => (50, 1, 1),
         };
         Self { minimum, step, coin }
+    }
+
+    /// The smallest amount from `amount` on that a provider takes.
+    #[must_use]
+    pub fn at_least(self, amount: i64) -> i64 {
+        round_up(amount.max(self.minimum), self.step)
     }
 
     /// Whether a provider takes a payment of this amount.

@@ -36,11 +36,13 @@ mod leg;
 mod leg_step;
 mod order;
 mod record;
+mod refund;
 #[cfg(test)]
 mod tests;
 
 pub use self::command::{
-    Contact, LegExchange, LegPlaces, LegQuote, LegStep, NewLeg, NewOrder, NewPayment, OrderCommand, Report, TaskId,
+    CancellationCheck, Contact, LegExchange, LegPlaces, LegQuote, LegStep, NewLeg, NewOrder, NewPayment, OrderCommand,
+    Report, TaskId,
 };
 pub use self::debit::{Credit, Debit, DebitKind};
 pub use self::event::{Event, RefundAnswer};
@@ -49,10 +51,10 @@ pub use self::id::OrderId;
 pub use self::instructions::Instruction;
 pub use self::leg::{Leg, LegReply, PinAttempt};
 pub use self::order::{
-    Cancellation, CancellationState, LegProgress, Order, OrderLeg, OrderStatus, Payment, PaymentState, Refund,
-    RefundPurpose, RefundState,
+    Cancellation, CancellationState, LegProgress, Order, OrderLeg, OrderStatus, Payment, PaymentState,
 };
 pub use self::record::{
     Attention, CounterPayment, DebitSource, DueTask, ExchangeRecord, Fee, LATE_MINUTES, LegRecord, LegReplyView,
     LegView, MAX_EXTENSIONS, OrderDiscount, OrderRecord, OrderView, PaymentRecord, RefundRecord,
 };
+pub use self::refund::{Refund, RefundPurpose, RefundState};

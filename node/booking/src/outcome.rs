@@ -9,6 +9,7 @@ use crate::command::Channel;
 use crate::goods::GoodView;
 use crate::ids::{BookingId, SlotRef, TicketId};
 use crate::orders::{LegView, OrderView};
+use crate::owed::OwedOutcome;
 use crate::relay::RelayOutcome;
 use crate::ticket_key::TicketKeyView;
 use crate::time::Timestamp;
@@ -90,6 +91,7 @@ pub enum Outcome {
     /// The cash drawer after a change.
     #[wire(10)]
     #[wire(12)]
+    #[wire(13)]
     #[wire(with = crate::codec::variants::drawer)]
     Drawer(DrawerView),
     /// Visits were cancelled.
@@ -125,6 +127,9 @@ pub enum Outcome {
     /// A gift card, a promo code, or an order's debit of one.
     #[wire(50)]
     Voucher(Box<VoucherOutcome>),
+    /// The result of a command about owed amounts.
+    #[wire(51)]
+    Owed(OwedOutcome),
 }
 
 /// A cash drawer, as returned to clients.
@@ -144,6 +149,8 @@ pub struct DrawerView {
     pub sales: i64,
     /// Cash refunded since opening, for cancelled and exchanged sales.
     pub given_back: i64,
+    /// Cash put in without a sale since opening, less what was taken out.
+    pub moved: i64,
     /// Number of bookings paid into it.
     pub bookings: u64,
     /// Cash counted at closing; `None` while the drawer is open.
@@ -466,8 +473,10 @@ codes! {
     PriceChanged = 45, "price_changed";
     /// No such good at the venue.
     UnknownGood = 55, "unknown_good";
-    /// The amount of a donation or gift card is missing, out of bounds, or in another currency.
+    /// The amount of a donation, gift card or payment is missing, out of bounds, or in another currency.
     InvalidAmount = 56, "invalid_amount";
-    /// Only the venue's staff can cancel these goods.
+    /// Only the venue's staff can cancel these goods, or this part of a bundle.
     StaffOnly = 57, "staff_only";
+    /// Nothing is owed for the booking.
+    NothingOwed = 58, "nothing_owed";
 }

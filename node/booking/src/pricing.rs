@@ -9,6 +9,7 @@
 
 use crate::catalogue::bounds::MAX_PRICE;
 use crate::catalogue::{PriceRule, ProductDefinition, UnitDefinition};
+use crate::money;
 use crate::outcome::SlotView;
 use crate::time::{MINUTE, ServiceDay, Timestamp};
 
@@ -78,23 +79,30 @@ impl Sale {
     }
 }
 
-/// The price of one unit in minor units, tax included.
+/// The price of one unit in minor units, tax included. See [`changed_price`] for `step`.
 #[inline]
 #[must_use]
-pub fn unit_price(product: &ProductDefinition, unit: &UnitDefinition, sale: &Sale) -> i64 {
+pub fn unit_price(product: &ProductDefinition, unit: &UnitDefinition, sale: &Sale, step: i64) -> i64 {
     if product.pricing.rules.is_empty() {
         return unit.price;
     }
-    changed_price(product, unit, sale.change(product))
+    changed_price(product, unit, sale.change(product), step)
 }
 
-/// The unit's list price after a [`Sale::change`]: rounded to a whole minor unit, halves up, then kept within the
-/// unit's floor and ceiling. It is never negative.
+/// The unit's list price after a [`Sale::change`]: rounded to a whole minor unit, halves up, and kept within the
+/// unit's floor and ceiling. It is never negative. A changed price is first raised to a multiple of `step`, which is
+/// [`Payable::step`](money::Payable::step). Rules before version 4 do not raise it, so a router never shows less than
+/// they charge.
 #[must_use]
-pub fn changed_price(product: &ProductDefinition, unit: &UnitDefinition, change: i64) -> i64 {
+pub fn changed_price(product: &ProductDefinition, unit: &UnitDefinition, change: i64, step: i64) -> i64 {
     let whole = i128::from(WHOLE);
     let exact = i128::from(unit.price) * (whole + i128::from(change)).max(0);
     let price = i64::try_from((exact + whole / 2) / whole).unwrap_or(MAX_PRICE);
+    let price = if change == 0 {
+        price
+    } else {
+        money::round_up(price, step)
+    };
     let limits = product.pricing.limits_of(&unit.slug);
     let floor = limits.and_then(|limits| limits.min_price).unwrap_or(0);
     let ceiling = limits.and_then(|limits| limits.max_price).unwrap_or(MAX_PRICE);
@@ -158,7 +166,7 @@ mod tests {
             min_price,
             max_price,
         }];
-        unit_price(&product, &product.units[0], &starting("2027-01-15T10:00:00+00:00"))
+        unit_price(&product, &product.units[0], &starting("2027-01-15T10:00:00+00:00"), 1)
     }
 
     #[test]

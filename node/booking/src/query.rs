@@ -13,6 +13,7 @@ use crate::invoices::{DocumentAnswer, DocumentQuery};
 use crate::ledger::LedgerLine;
 use crate::orders::{Contact, DueTask, OrderId, OrderView};
 use crate::outcome::{BookingView, DrawerView, SlotView};
+use crate::owed::{OwedPage, OwedQuery};
 use crate::relay::{RelayAnswer, RelayQuery};
 use crate::staff::{StaffAnswer, StaffQuery};
 use crate::ticket_key::TicketKeyView;
@@ -124,6 +125,14 @@ pub enum Query {
         from: ServiceDay,
         /// Last service day, inclusive.
         to: ServiceDay,
+    },
+    /// What buyers and the venue owe each other. Needs cluster version 8.
+    #[wire(35)]
+    Owed {
+        /// The venue.
+        venue: VenueNo,
+        /// Which amounts.
+        query: OwedQuery,
     },
     /// A cash drawer.
     #[wire(30)]
@@ -275,6 +284,7 @@ impl Query {
             | Self::Payments { venue, .. }
             | Self::NoShows { venue, .. }
             | Self::Drawer { venue, .. }
+            | Self::Owed { venue, .. }
             | Self::Audit { venue, .. }
             | Self::Bookings { venue, .. }
             | Self::Tasks { venue, .. }
@@ -444,8 +454,12 @@ pub enum Answer {
     /// The drawer's current state, or its state when it was last closed.
     #[wire(31)]
     #[wire(32)]
+    #[wire(33)]
     #[wire(with = crate::codec::variants::drawer)]
     Drawer(DrawerView),
+    /// Owed amounts.
+    #[wire(35)]
+    Owed(OwedPage),
     /// Lines of the audit log, in order of number.
     #[wire(20)]
     Audit {

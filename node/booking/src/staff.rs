@@ -125,6 +125,7 @@ pub enum StaffAnswer {
     },
     /// At most [`MAX_DRAWERS`] drawers.
     #[wire(4)]
+    #[wire(14)]
     #[wire(with = crate::codec::variants::drawers)]
     Drawers(Vec<DrawerView>),
 }

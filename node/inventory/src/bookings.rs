@@ -37,6 +37,7 @@ pub(crate) use self::read::{booking_answer, booking_by_reference};
 pub(crate) use self::rebook::NewPlaces;
 pub(crate) use self::rows::sale::Good;
 pub(crate) use self::rows::{Booking, Line, Record, RecordId, StoredReply};
+pub(crate) use self::settle::Counter;
 use crate::machine::{CommandError, Transaction};
 use crate::orders;
 

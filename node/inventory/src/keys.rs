@@ -99,6 +99,10 @@ pub(crate) enum Table {
     PromoCode = 0x53,
     /// What orders have taken from gift cards and promo codes, by voucher and order.
     Debit = 0x54,
+    /// What buyers and the venue owe each other, by kind and booking.
+    Owed = 0x5d,
+    /// How far the journal was entered into these.
+    OwedLinesRead = 0x5e,
     /// Number of gift cards that a venue has issued.
     GiftCardCount = 0x5f,
     /// The reserve: places that only probers hold (tasks of the routers that test whether the shard accepts bookings);

@@ -39,6 +39,7 @@ mod machine;
 mod mutant;
 mod orders;
 mod outbox;
+mod owed;
 mod probes;
 pub mod queries;
 mod relay;

@@ -7,11 +7,13 @@ mod read;
 use std::ops::ControlFlow;
 
 use rotunda_booking::codec::wire::Wire;
+use rotunda_booking::command::Rules;
 use rotunda_booking::ids::VenueNo;
+use rotunda_booking::query::EventKind;
 use rotunda_booking::time::Timestamp;
 
 pub(crate) use self::read::{events, feed};
-use crate::bookings::RecordId;
+use crate::bookings::{Booking, RecordId};
 use crate::keys::{self, Key};
 use crate::machine::{AppendedRows, StateHash, Transaction};
 use crate::rows::{ReadRows, RowsError, try_scan};
@@ -63,7 +65,7 @@ pub(crate) enum Event {
     /// Index of the cancellation, and the amount that will be refunded.
     #[wire(22)]
     OrderCancelled(u64, u16, i64),
-    /// Index of the refund, and its amount.
+    /// Index of the refund, or [`OrderChange::WITHOUT_PROVIDER`](rotunda_booking::relay::OrderChange), and its amount.
     #[wire(23)]
     OrderRefunded(u64, u16, i64),
     #[wire(24)]
@@ -76,6 +78,10 @@ pub(crate) enum Event {
     Reminder(u64, VenueNo, u64, u16, u16, Timestamp),
     #[wire(27)]
     SubscriptionDisabled(u64),
+    /// A sale, cancellation or exchange of a booking without an order, with its amount. It takes the place of the event
+    /// of this kind.
+    #[wire(28)]
+    Priced(u64, EventKind, i64),
 }
 
 /// One row of the outbox: the events of a venue in one entry. The row's key contains the number of the first event.
@@ -131,6 +137,21 @@ pub(crate) fn emit(transaction: &mut Transaction<'_>, venue: VenueNo, event: Eve
 /// Adds an event of a booking.
 pub(crate) fn emit_booking_event(transaction: &mut Transaction<'_>, id: RecordId, event: fn(u64) -> Event) {
     emit(transaction, id.venue, event(id.seq));
+}
+
+/// Adds an event that changes the price of a booking by `amount`. An order has events of its own for that.
+pub(crate) fn emit_sale_event(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    booking: &Booking,
+    event: fn(u64) -> Event,
+    amount: i64,
+) {
+    let mut event = event(id.seq);
+    if transaction.rules >= Rules::V4 && booking.order.is_none() {
+        event = Event::Priced(id.seq, read::event_fields(event).0, amount);
+    }
+    emit(transaction, id.venue, event);
 }
 
 /// Adds an event of a slot.

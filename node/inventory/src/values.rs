@@ -29,6 +29,9 @@ pub(crate) const ROW_VERSION_2: u8 = 2;
 /// First byte of a value in the layout that came with version 3 of the rules.
 pub(crate) const ROW_VERSION_3: u8 = 3;
 
+/// First byte of a value in the layout that came with version 4 of the rules.
+pub(crate) const ROW_VERSION_4: u8 = 4;
+
 /// The value of a row.
 pub(crate) trait Row: Wire {
     /// The id from which the row's key is built.
@@ -65,7 +68,7 @@ pub(crate) fn write_row<T: Wire>(writer: &mut Writer, value: &T) {
 pub(crate) fn decode_row<T: Wire>(key: &[u8], bytes: &[u8]) -> Result<T, RowsError> {
     let decode = || {
         let version = match bytes.first() {
-            Some(version @ (&ROW_VERSION_2 | &ROW_VERSION_3)) => *version,
+            Some(version @ (&ROW_VERSION_2 | &ROW_VERSION_3 | &ROW_VERSION_4)) => *version,
             _ => ROW_VERSION,
         };
         let mut reader = Reader::versioned(version, bytes)?;

@@ -149,6 +149,7 @@ impl BookingService {
             | Query::Ticket { .. }
             | Query::TicketKeys { .. }
             | Query::Drawer { .. }
+            | Query::Owed { .. }
             | Query::Order { .. }
             | Query::OrderNumber { .. }
             | Query::ContactsByReference { .. }

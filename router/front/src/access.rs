@@ -142,7 +142,7 @@ macro_rules! matrix {
 // manager, operator. An `x` allows the operation, a `-` forbids it.
 //
 // MERGE_SCANS receives the scans that a gate made offline, and ANNUL takes back a scan. GATE_BUNDLE is what a gate
-// needs to work offline. DRAWERS opens and closes cash drawers. CANCEL_VISITS cancels all bookings of a day or slot.
+// needs to work offline. DRAWERS opens, fills and closes drawers. CANCEL_VISITS cancels all bookings of a day or slot.
 // WEBHOOK is for payment providers, which sign their requests instead of sending a token. SEE_ATTENTION lists orders
 // that need a person. The other routes of orders use the rows of bookings: placing an order needs HOLD, for example.
 // FIND_ORDER finds lost tickets. PAGE is for the web pages, whose API calls are checked by their own rows.
@@ -172,6 +172,8 @@ matrix! {
     CHANGE_KEYS    [- - - - - x x]  Venue    Staff    Change;
     SEE_DRAWER     [- - x - - x x]  Venue    Nobody   Report;
     DRAWERS        [- - x - - x x]  Venue    Staff    Change;
+    SEE_OWED       [- - x - - x x]  Venue    Nobody   Report;
+    SETTLE_OWED    [- - x - - x x]  Venue    Staff    Change;
     SEE_LEDGER     [- - - - - x x]  Venue    Nobody   Report;
     SEE_DOCUMENT   [x x x - x x x]  Venue    Nobody   Report;
     TILL_EXPORT    [- - x - - x x]  Venue    Nobody   Report;

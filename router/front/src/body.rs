@@ -113,6 +113,16 @@ pub fn invalid_field(pointer: impl Into<String>, detail: impl Into<String>) -> P
     Problem::new(Code::InvalidBody, format!("In {place}: {detail}.")).issue(pointer, detail)
 }
 
+/// Refuses a text that is too long for an id. Shards store a refusal with the id that it names, so this check must come
+/// before the command.
+#[inline]
+pub fn must_be_an_id(text: &str, pointer: impl FnOnce() -> String) -> Result<(), Problem> {
+    match text.len() {
+        ..=40 => Ok(()),
+        _ => Err(invalid_field(pointer(), "an id has at most 40 characters")),
+    }
+}
+
 /// Replaces names of Rust types in serde's messages, which mean nothing to callers.
 pub fn without_rust_types(detail: &str) -> String {
     detail

@@ -1,5 +1,5 @@
-//! Cash drawers of a venue's counters: opened with a float (the cash that is in it), filled by sales, closed with a
-//! count.
+//! Cash drawers of a venue's counters: opened with a float (the cash that is in it), filled by sales, emptied into
+//! the safe, closed with a count.
 
 use axum::body::Bytes;
 use axum::response::Response;
@@ -7,6 +7,7 @@ use http::StatusCode;
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::is_slug;
 use rotunda_booking::ledger::Account;
+use rotunda_booking::money::Payable;
 use rotunda_booking::outcome::{DrawerView, Outcome};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::staff::{StaffAnswer, StaffQuery};
@@ -17,6 +18,7 @@ use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_front::{access, body};
+use rotunda_protocol::version::RULES_V4;
 use rotunda_sales::catalogue::venues::venue_catalogue;
 use rotunda_sales::views::{AsOf, Money};
 use serde::{Deserialize, Serialize};
@@ -32,6 +34,8 @@ pub(crate) fn routes(routes: Routes) -> Routes {
         .route(access::SEE_DRAWER, routes!(get)) // GET /v1/venues/{venue}/drawers/{drawer}
         .route(access::DRAWERS, routes!(open)) // POST /v1/venues/{venue}/drawers/{drawer}/open
         .route(access::DRAWERS, routes!(close)) // POST /v1/venues/{venue}/drawers/{drawer}/close
+        .route(access::DRAWERS, routes!(put_in)) // POST /v1/venues/{venue}/drawers/{drawer}/put-in
+        .route(access::DRAWERS, routes!(take_out)) // POST /v1/venues/{venue}/drawers/{drawer}/take-out
 }
 
 /// An amount of money that was counted.
@@ -45,6 +49,46 @@ pub(crate) struct Counted {
     #[schema(example = "EUR")]
     currency: String,
 }
+
+impl Counted {
+    /// The amount, which must not be negative. `field` is where the request has it.
+    fn checked(&self, currency: &str, field: &str) -> Result<i64, Problem> {
+        if self.currency != currency {
+            let detail = format!("the venue's currency is {currency}");
+            return Err(body::invalid_field(format!("{field}/currency"), detail));
+        }
+        if self.amount < 0 {
+            let detail = "the amount must not be negative";
+            return Err(body::invalid_field(format!("{field}/amount"), detail));
+        }
+        Ok(self.amount)
+    }
+
+    /// Like [`Counted::checked`], and refuses zero.
+    pub(crate) fn positive(&self, currency: &str, field: &str) -> Result<i64, Problem> {
+        match self.checked(currency, field)? {
+            0 => Err(body::invalid_field(
+                format!("{field}/amount"),
+                "the amount must be more than zero",
+            )),
+            amount => Ok(amount),
+        }
+    }
+}
+
+/// Cash that goes into a drawer or out of it without a sale.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MoveCash {
+    amount: Counted,
+    /// The reason, for the audit log.
+    #[serde(default)]
+    #[schema(max_length = 60, example = "to the safe")]
+    note: String,
+}
+
+/// Maximum number of characters of a note.
+const MAX_NOTE: usize = 60;
 
 /// A drawer to open, with its float: the cash that is in it.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -95,9 +139,15 @@ pub(crate) struct Drawer<'a> {
     /// Cash refunded since the drawer was opened, for cancellations and exchanges; missing if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     given_back: Option<Money<'a>>,
+    /// Cash that was put in without a sale, minus what was taken out; missing if that is zero.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    moved: Option<Money<'a>>,
+    /// Payments and refunds in cash are rounded to a multiple of this, halves up. Missing if it is one minor unit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    smallest_coin: Option<Money<'a>>,
     /// Number of bookings that were paid into the drawer.
     bookings: u64,
-    /// Cash that should be in the drawer: float and sales, minus refunds.
+    /// Cash that should be in the drawer: float, sales and `moved`, minus refunds.
     expected: Money<'a>,
     /// Cash that was counted when the drawer was closed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -129,7 +179,7 @@ pub(crate) struct CounterTakings<'a> {
     card: Money<'a>,
 }
 
-/// Declares a route that opens or closes a drawer.
+/// Declares a route that changes a drawer. `$read` gets the body, the drawer's id and the venue's currency.
 macro_rules! change {
     ($(#[$doc:meta])* $name:ident $path:literal $body:ty, $read:expr) => {
         $(#[$doc])*
@@ -147,7 +197,7 @@ macro_rules! change {
             bytes: Bytes,
         ) -> Result<Response, Problem> {
             let body: $body = body::read(&call.headers, &bytes)?;
-            change_drawer(&call, &slug, drawer, stringify!($name), ($read)(body)).await
+            change_drawer(&call, &slug, drawer, $path, |drawer, currency| ($read)(body, drawer, currency)).await
         }
     };
 }
@@ -155,7 +205,7 @@ macro_rules! change {
 change! {
     /// Open a drawer with its float.
     open "/v1/venues/{venue}/drawers/{drawer}/open" OpenDrawer,
-    |OpenDrawer { float }| Change { field: "/float", counted: float, make: |drawer, float| Operation::OpenDrawer { drawer, float } }
+    |OpenDrawer { float }, drawer, currency| Ok(Operation::OpenDrawer { drawer, float: float.checked(currency, "/float")? })
 }
 
 change! {
@@ -163,52 +213,70 @@ change! {
     ///
     /// A difference between the count and the expected cash is recorded in the ledger.
     close "/v1/venues/{venue}/drawers/{drawer}/close" CloseDrawer,
-    |CloseDrawer { counted }| Change { field: "/counted", counted, make: |drawer, counted| Operation::CloseDrawer { drawer, counted } }
+    |CloseDrawer { counted }, drawer, currency| Ok(Operation::CloseDrawer { drawer, counted: counted.checked(currency, "/counted")? })
 }
 
-/// A change of a drawer, and the field of the body that has the amount.
-struct Change {
-    field: &'static str,
-    counted: Counted,
-    make: fn(String, i64) -> Operation,
+change! {
+    /// Put cash into an open drawer without a sale, such as change from the safe.
+    put_in "/v1/venues/{venue}/drawers/{drawer}/put-in" MoveCash,
+    |moved, drawer, currency| move_cash(moved, drawer, currency, 1)
+}
+
+change! {
+    /// Take cash out of an open drawer without a refund, such as notes for the safe.
+    take_out "/v1/venues/{venue}/drawers/{drawer}/take-out" MoveCash,
+    |moved, drawer, currency| move_cash(moved, drawer, currency, -1)
+}
+
+fn move_cash(
+    MoveCash { amount, note }: MoveCash,
+    drawer: String,
+    currency: &str,
+    sign: i64,
+) -> Result<Operation, Problem> {
+    if note.chars().count() > MAX_NOTE || note.contains(char::is_control) {
+        return Err(body::invalid_field(
+            "/note",
+            format!("write one line of at most {MAX_NOTE} characters"),
+        ));
+    }
+    let amount = sign * amount.positive(currency, "/amount")?;
+    Ok(Operation::MoveCash { drawer, amount, note })
 }
 
 async fn change_drawer(
     call: &Call,
     slug: &str,
     drawer: String,
-    name: &'static str,
-    change: Change,
+    path: &str,
+    read: impl FnOnce(String, &str) -> Result<Operation, Problem>,
 ) -> Result<Response, Problem> {
     let key = Key::required(&call.headers, &call.caller)?;
     let drawer = valid_drawer_id(drawer)?;
     let venue = call.venue(slug, "{venue}")?;
-    let Change { field, counted, make } = change;
-    let currency = venue_catalogue(call, slug).await?.definition.currency.clone();
-    if counted.currency != currency {
-        let detail = format!("the venue's currency is {currency}");
-        return Err(body::invalid_field(format!("{field}/currency"), detail));
-    }
-    if counted.amount < 0 {
-        let detail = "the amount must not be negative";
-        return Err(body::invalid_field(format!("{field}/amount"), detail));
-    }
-    let operation = if name == "open" { "open-drawer" } else { "close-drawer" };
+    call.authorize_at(venue.number)?;
+    let change = read(drawer.clone(), &venue_catalogue(call, slug).await?.definition.currency)?;
+    let (operation, amount) = match &change {
+        Operation::OpenDrawer { float, .. } => ("open-drawer", *float),
+        Operation::CloseDrawer { counted, .. } => ("close-drawer", *counted),
+        Operation::MoveCash { amount, .. } => call.needs(RULES_V4).map(|()| ("move-cash", *amount))?,
+        _ => return Err(Problem::new(Code::Internal, "This is no change of a drawer.")),
+    };
     let mut fingerprint = Fingerprint::of(operation);
-    fingerprint.text(&drawer).number(counted.amount as u64);
-    let instance = format!("/v1/venues/{slug}/drawers/{drawer}/{name}");
+    fingerprint.text(&drawer).number(amount as u64);
+    let instance = path.replace("{venue}", slug).replace("{drawer}", &drawer);
     let command = Command {
         key: Some(key.command(&call.caller, operation, venue.number)),
         fingerprint: fingerprint.hash64(),
         venue: venue.number,
         actor: None,
-        operation: make(drawer, counted.amount),
+        operation: change,
     };
     let applied = call.apply(&command, &instance, |_, _| "{drawer}".to_owned()).await?;
     let Outcome::Drawer(view) = &applied.outcome else {
         return Err(applied.unexpected_outcome());
     };
-    Ok(applied.with_commit_headers(json(StatusCode::OK, &drawer_json(slug, view, None))))
+    Ok(applied.with_commit_headers(json(StatusCode::OK, &drawer_json(call, slug, view, None))))
 }
 
 /// Get a drawer. If it is closed, the response has its last count.
@@ -237,7 +305,7 @@ pub(crate) async fn get(
     };
     let (shard, index) = (answered.shard, answered.index);
     let as_of = AsOf::new(shard, index, None);
-    Ok(query_json(shard, index, &drawer_json(&slug, &view, Some(as_of))))
+    Ok(query_json(shard, index, &drawer_json(&call, &slug, &view, Some(as_of))))
 }
 
 /// List the cash drawers, with today's takings in cash and by card.
@@ -260,7 +328,10 @@ pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Re
     let paid = |account| Money::new(takings.total().paid_to(account), &definition.currency);
     let body = Drawers {
         venue: &slug,
-        drawers: drawers.iter().map(|view| drawer_json(&slug, view, None)).collect(),
+        drawers: drawers
+            .iter()
+            .map(|view| drawer_json(&call, &slug, view, None))
+            .collect(),
         today: CounterTakings {
             cash: paid(Account::Cash),
             card: paid(Account::Card),
@@ -278,9 +349,14 @@ fn valid_drawer_id(drawer: String) -> Result<String, Problem> {
     Err(Problem::new(Code::UnknownDrawer, format!("This cannot be a drawer: {detail}.")).issue("{drawer}", detail))
 }
 
-fn drawer_json<'a>(venue: &'a str, view: &'a DrawerView, as_of: Option<AsOf>) -> Drawer<'a> {
+fn drawer_json<'a>(call: &Call, venue: &'a str, view: &'a DrawerView, as_of: Option<AsOf>) -> Drawer<'a> {
     let money = |amount| Money::new(amount, &view.currency);
-    let expected = view.float.saturating_add(view.sales).saturating_sub(view.given_back);
+    let expected = view
+        .float
+        .saturating_add(view.sales)
+        .saturating_sub(view.given_back)
+        .saturating_add(view.moved);
+    let coin = Payable::of(&view.currency).coin;
     Drawer {
         drawer: &view.drawer,
         venue,
@@ -294,6 +370,8 @@ fn drawer_json<'a>(venue: &'a str, view: &'a DrawerView, as_of: Option<AsOf>) ->
         float: money(view.float),
         sales: money(view.sales),
         given_back: (view.given_back != 0).then(|| money(view.given_back)),
+        moved: (view.moved != 0).then(|| money(view.moved)),
+        smallest_coin: (coin > 1 && call.needs(RULES_V4).is_ok()).then(|| money(coin)),
         bookings: view.bookings,
         expected: money(expected),
         counted: view.counted.map(money),

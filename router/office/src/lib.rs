@@ -16,6 +16,7 @@ pub mod events;
 mod invoices;
 mod ledger;
 mod orders;
+mod owed;
 mod relay;
 mod reports;
 mod staff;
@@ -40,6 +41,7 @@ pub fn routes(routes: Routes, webhook_allow: &[AllowedNetwork]) -> Routes {
     let routes = invoices::routes(routes);
     let routes = ledger::routes(routes);
     let routes = orders::routes(routes);
+    let routes = owed::routes(routes);
     let routes = relay::routes(routes, webhook_allow);
     let routes = reports::routes(routes);
     let routes = staff::routes(routes);

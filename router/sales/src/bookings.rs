@@ -4,6 +4,7 @@
 mod calendar;
 mod json;
 pub(crate) mod max_total;
+pub(crate) mod payment;
 mod rebook;
 pub mod reference;
 
@@ -12,8 +13,9 @@ use axum::response::{IntoResponse, Response};
 use futures::FutureExt as _;
 use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderValue, StatusCode};
-use rotunda_booking::command::{self, Channel, Command, HoldRequest, LineRequest, Operation, Role};
-use rotunda_booking::ids::{BookingId, SlotRef, is_slug};
+use rotunda_booking::command::{Channel, Command, HoldRequest, LineRequest, Operation, Role};
+use rotunda_booking::goods::FIRST_LINE;
+use rotunda_booking::ids::{BookingId, SlotRef};
 use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::{Outcome, RefusalCode};
 use rotunda_booking::query::{Answer, Query};
@@ -32,6 +34,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use self::max_total::MaxTotal;
+use self::payment::{Payment, is_on_account, payment_of, sale_payment_of};
 use crate::catalogue::goods::{self, WantedGood};
 use crate::views::{Booking, ChannelName, channel_label};
 
@@ -279,8 +282,8 @@ pub(crate) struct Cancel {
     /// booking by themselves. Default: all lines and goods.
     #[schema(example = json!([0, 2]), min_items = 1)]
     lines: Option<Vec<u16>>,
-    /// How a counter refunds the money. Needs a token. By default a cash payment is refunded from the cash drawer that
-    /// received it, if that drawer is open; any other refund is recorded as owed.
+    /// How a counter refunds the money. Needs a token. By default, if staff cancel, a cash payment is refunded from the
+    /// cash drawer that received it, if that drawer is open; any other refund is recorded as owed.
     payment: Option<Payment>,
 }
 
@@ -290,28 +293,6 @@ pub(crate) struct Cancel {
 pub(crate) struct Confirm {
     /// How the visitor paid at a counter. Needs a token.
     payment: Option<Payment>,
-}
-
-/// A payment at a counter.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Payment {
-    method: PaymentMethod,
-    /// For cash: id of an open cash drawer of the venue.
-    #[schema(example = "till-1")]
-    drawer: Option<String>,
-}
-
-/// A means of payment.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum PaymentMethod {
-    /// Cash, which goes into a cash drawer.
-    Cash,
-    /// By card, at the counter's terminal.
-    Card,
-    /// Later, by a bill. For resellers and staff, and only to confirm a booking.
-    Account,
 }
 
 /// Declares a route that changes one booking.
@@ -349,17 +330,16 @@ change! {
     /// Confirm a hold: buy its places.
     ///
     /// The response has a ticket for each person. A hold can be confirmed until the cluster has recorded its expiry,
-    /// which happens shortly after `expires_at`. A counter says how the visitor paid: in cash into an open drawer, or
-    /// by card. A reseller can buy on account. If the venue requires payment, all others place an order instead. A
+    /// which happens shortly after `expires_at`. A counter says how the visitor paid: in cash into an open drawer, by
+    /// card, or both. A reseller can buy on account. If the venue requires payment, all others place an order instead. A
     /// booking with a gift card always needs a payment, and only staff can sell it on account.
     confirm "/v1/bookings/{booking}/confirm" Confirm, |call: &Call, confirm: Confirm, booking, fingerprint| {
         let nonce = call.state.random.next_u64();
-        if let Some(Payment { method: PaymentMethod::Account, drawer }) = &confirm.payment {
-            must_sell_on_account(call, drawer.as_deref())?;
+        if is_on_account(call, confirm.payment.as_ref())? {
             fingerprint.text("account");
             return Ok(Operation::Order(Box::new(OrderCommand::SellOnAccount { booking, nonce })));
         }
-        let payment = confirm.payment.map(|payment| payment_of(call, payment, fingerprint)).transpose()?;
+        let payment = confirm.payment.map(|payment| sale_payment_of(call, payment, fingerprint)).transpose()?;
         Ok(Operation::Confirm { booking, nonce, payment })
     }
 }
@@ -380,7 +360,7 @@ change! {
     /// sale.
     ///
     /// Staff can cancel goods at any time. A buyer can cancel them only together with all remaining tickets, and not if
-    /// a counter sold them. A gift card that was used cannot be cancelled.
+    /// they were paid at a counter. A gift card that was used cannot be cancelled.
     cancel "/v1/bookings/{booking}/cancel" Cancel, |call: &Call, cancel: Cancel, booking, fingerprint| {
         let lines = cancel.lines.map(|lines| selected_lines(lines, fingerprint)).transpose()?;
         let payment = cancel.payment.map(|payment| payment_of(call, payment, fingerprint)).transpose()?;
@@ -414,64 +394,6 @@ async fn change_booking<B: DeserializeOwned + Default>(
     apply_to_booking(call, &command, StatusCode::OK, &instance)
         .await
         .map(|(response, _)| response)
-}
-
-/// Refuses a sale that is paid by a bill, unless the caller is a reseller or staff.
-fn must_sell_on_account(call: &Call, drawer: Option<&str>) -> Result<(), Problem> {
-    if drawer.is_some() {
-        let detail = "a sale on account has no drawer; omit the field";
-        return Err(body::invalid_field("/payment/drawer", detail));
-    }
-    let role = call.caller.role();
-    if role.is_staff() || role == Role::Reseller {
-        return Ok(());
-    }
-    let code = if call.caller.has_token() {
-        Code::ChannelNotForRole
-    } else {
-        Code::ChannelNeedsToken
-    };
-    Err(Problem::new(
-        code,
-        "Only a reseller, a counter, a manager or an operator may sell on account.",
-    )
-    .issue("/payment/method", "needs a token with one of these roles"))
-}
-
-/// Converts the payment in a request into the type that the booking rules use. Only staff may record payments.
-pub(crate) fn payment_of(
-    call: &Call,
-    payment: Payment,
-    fingerprint: &mut Fingerprint,
-) -> Result<command::Payment, Problem> {
-    let wrong = |detail: &str| body::invalid_field("/payment/drawer", detail);
-    let payment = match (payment.method, payment.drawer) {
-        (PaymentMethod::Card, None) => command::Payment::Card,
-        (PaymentMethod::Account, _) => {
-            let detail = "`account` is only for a confirmation; without `payment` the difference is recorded as owed";
-            return Err(body::invalid_field("/payment/method", detail));
-        }
-        (PaymentMethod::Card, Some(_)) => return Err(wrong("a card payment has no drawer; omit the field")),
-        (PaymentMethod::Cash, Some(drawer)) if is_slug(&drawer) => command::Payment::Cash { drawer },
-        (PaymentMethod::Cash, Some(_)) => return Err(wrong("a drawer's id has 1 to 40 of a-z, 0-9 and -")),
-        (PaymentMethod::Cash, None) => return Err(wrong("a cash payment needs the id of a drawer")),
-    };
-    if !call.caller.role().is_staff() {
-        let code = if call.caller.has_token() {
-            Code::ChannelNotForRole
-        } else {
-            Code::ChannelNeedsToken
-        };
-        return Err(
-            Problem::new(code, "Only a counter, a manager or an operator may record a payment.")
-                .issue("/payment", "needs a token with one of these roles"),
-        );
-    }
-    match &payment {
-        command::Payment::Card => fingerprint.text("card"),
-        command::Payment::Cash { drawer } => fingerprint.text("cash").text(drawer),
-    };
-    Ok(payment)
 }
 
 /// Maximum number of lines that a cancellation may name: more than any booking has.
@@ -559,8 +481,23 @@ pub(crate) fn fingerprint_line(fingerprint: &mut Fingerprint, line: &LineRequest
     }
 }
 
-/// Converts the lines of a request for the booking rules, and verifies their claims.
+/// Converts the lines of a booking for the booking rules, and verifies their claims.
 pub(crate) fn line_requests(call: &Call, lines: Vec<HoldLine>) -> Result<Vec<LineRequest>, Problem> {
+    must_fit_into_a_booking(lines.len())?;
+    parse_lines(call, lines)
+}
+
+/// Refuses what the shard would refuse, so that a large request does not reach its log.
+pub(crate) fn must_fit_into_a_booking(lines: usize) -> Result<(), Problem> {
+    if lines <= usize::from(FIRST_LINE) {
+        return Ok(());
+    }
+    let detail = format!("A booking has at most {FIRST_LINE} lines. Make several bookings.");
+    Err(Problem::new(Code::TooLarge, detail).issue("/lines", "too many lines"))
+}
+
+/// Like [`line_requests`], for the lines of several bookings.
+pub(crate) fn parse_lines(call: &Call, lines: Vec<HoldLine>) -> Result<Vec<LineRequest>, Problem> {
     if lines.is_empty() {
         return Err(
             Problem::new(Code::InvalidBody, "A booking needs at least one line.").issue("/lines", "at least one line")
@@ -570,6 +507,7 @@ pub(crate) fn line_requests(call: &Call, lines: Vec<HoldLine>) -> Result<Vec<Lin
     let mut unproven = Vec::new();
     let mut requests = Vec::with_capacity(lines.len());
     for (n, line) in lines.into_iter().enumerate() {
+        body::must_be_an_id(&line.unit, || format!("/lines/{n}/unit"))?;
         let claim = line
             .claim
             .map(|claim| call.state.claim_keys.verified(&claim))

@@ -5,8 +5,11 @@
 //! `rotunda_booking::orders`.
 
 pub(crate) mod cancel;
+mod cancel_check;
 pub(crate) mod contact;
+mod counter;
 pub(crate) mod debits;
+mod debits_view;
 pub(crate) mod extend;
 pub(crate) mod lookup;
 pub mod payments;
@@ -25,8 +28,8 @@ use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::BookingId;
-use rotunda_booking::orders::{ExchangeState, OrderCommand, OrderId, OrderStatus, OrderView, Report};
-use rotunda_booking::outcome::Outcome;
+use rotunda_booking::orders::{ExchangeState, LegStep, OrderCommand, OrderId, OrderStatus, OrderView, Report};
+use rotunda_booking::outcome::{BookingView, Outcome};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::ticket_key;
 use rotunda_booking::time::Timestamp;
@@ -59,6 +62,8 @@ pub(crate) fn routes(routes: Routes) -> Routes {
         .route(access::WEBHOOK, routes!(payments::webhook)) // POST /v1/payment-webhooks/{provider}
         .route(access::CONFIRM, routes!(debits::gift_card)) // POST /v1/orders/{order}/gift-cards
         .route(access::CONFIRM, routes!(debits::promo_code)) // POST /v1/orders/{order}/promo-code
+        .route(access::CONFIRM, routes!(debits::remove_gift_card)) // DELETE /v1/orders/{order}/gift-cards/{last4}
+        .route(access::CONFIRM, routes!(debits::remove_promo_code)) // DELETE /v1/orders/{order}/promo-code
 }
 
 /// The time now, for comparison with the order's times. Log time stands still while a shard is idle, and after a jump of
@@ -234,6 +239,39 @@ fn cluster_problem(error: ClusterError) -> Problem {
     unavailable(
         "A museum's shard did not answer in time. The order is safe: send the request again, or read the order.",
     )
+}
+
+/// Sends a step to a leg. The caller has checked the token.
+async fn take_leg_step(call: &Call, booking: BookingId, step: LegStep) -> Result<Outcome, Problem> {
+    let command = Command {
+        key: None,
+        fingerprint: 0,
+        venue: booking.venue,
+        actor: None,
+        operation: Operation::Order(Box::new(OrderCommand::Leg { booking, step })),
+    };
+    let submitted = call.state.backend.submit(&command, call.deadline).await;
+    Ok(submitted.map_err(|error| call.query_problem(error))?.reply.outcome)
+}
+
+/// The booking of a leg. A caller who may change the order may see all its bookings, whatever the token's venues are.
+async fn read_leg(call: &Call, booking: BookingId) -> Result<BookingView, Problem> {
+    let answered = call
+        .state
+        .backend
+        .query(&Query::Booking { booking }, None, call.deadline)
+        .await;
+    match answered.map_err(|error| call.query_problem(error))?.answer {
+        Answer::Booking(view) => Ok(view),
+        _ => Err(unknown_order("The museum does not know this order's booking.")),
+    }
+}
+
+/// The bookings of the legs, up to the first whose museum holds no places.
+async fn read_legs(call: &Call, order: &OrderView) -> Result<Vec<BookingView>, Problem> {
+    let bookings: Vec<BookingId> = order.order.legs.iter().map_while(|leg| leg.booking).collect();
+    let reads: Vec<_> = bookings.into_iter().map(|booking| read_leg(call, booking)).collect();
+    try_join_all(reads).await
 }
 
 /// The bookings of an order at all museums that hold places, with the QR codes of their tickets.

@@ -95,6 +95,14 @@ const OPERATIONS: &[(&str, Method, &str)] = &[
     ("getDrawer", Method::GET, "/v1/venues/{venue}/drawers/{drawer}"),
     ("openDrawer", Method::POST, "/v1/venues/{venue}/drawers/{drawer}/open"),
     ("closeDrawer", Method::POST, "/v1/venues/{venue}/drawers/{drawer}/close"),
+    ("putCashIn", Method::POST, "/v1/venues/{venue}/drawers/{drawer}/put-in"),
+    (
+        "takeCashOut",
+        Method::POST,
+        "/v1/venues/{venue}/drawers/{drawer}/take-out",
+    ),
+    ("listOwed", Method::GET, "/v1/venues/{venue}/owed"),
+    ("settleOwed", Method::POST, "/v1/venues/{venue}/owed/{booking}/settle"),
     ("createTicketKey", Method::POST, "/v1/admin/venues/{venue}/ticket-keys"),
     (
         "retireTicketKey",
@@ -104,6 +112,12 @@ const OPERATIONS: &[(&str, Method, &str)] = &[
     ("lookUpGiftCard", Method::POST, "/v1/gift-card-lookups"),
     ("payWithGiftCard", Method::POST, "/v1/orders/{order}/gift-cards"),
     ("enterPromoCode", Method::POST, "/v1/orders/{order}/promo-code"),
+    ("removePromoCode", Method::DELETE, "/v1/orders/{order}/promo-code"),
+    (
+        "removeGiftCard",
+        Method::DELETE,
+        "/v1/orders/{order}/gift-cards/{last4}",
+    ),
     ("listGiftCards", Method::GET, "/v1/admin/venues/{venue}/gift-cards"),
     ("issueGiftCard", Method::POST, "/v1/admin/venues/{venue}/gift-cards"),
     ("getGiftCard", Method::GET, "/v1/admin/venues/{venue}/gift-cards/{card}"),

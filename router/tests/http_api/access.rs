@@ -112,6 +112,7 @@ fn example(path: &str, sold: &Sold) -> String {
         ("{code}", "sold_out"),
         ("{ticket}", "00000400000000000000000000000000"),
         ("{drawer}", "till-1"),
+        ("{last4}", "4TFD"),
         ("{node}", "1"),
         ("{key}", "1"),
         ("{*file}", "index.html"),
@@ -172,6 +173,10 @@ fn body(method: &Method, path: &str, sold: &Sold) -> String {
         }
         ("POST", "/v1/admissions/annul") => format!("{{\"venue\":\"{VENUE}\",\"device\":\"north\",\"device_seq\":1}}"),
         ("POST", "/v1/venues/{venue}/drawers/{drawer}/open") => r#"{"float":{"amount":0,"currency":"EUR"}}"#.to_owned(),
+        ("POST", "/v1/venues/{venue}/drawers/{drawer}/put-in" | "/v1/venues/{venue}/drawers/{drawer}/take-out") => {
+            r#"{"amount":{"amount":1,"currency":"EUR"}}"#.to_owned()
+        }
+        ("POST", "/v1/venues/{venue}/owed/{booking}/settle") => r#"{"method":"card"}"#.to_owned(),
         ("POST", "/v1/venues/{venue}/drawers/{drawer}/close") => {
             r#"{"counted":{"amount":0,"currency":"EUR"}}"#.to_owned()
         }
@@ -536,6 +541,13 @@ async fn matrix_grants_and_denies_as_specified() {
         .filter(|rule| rule.may(Role::Gate) || rule.may(Role::Counter))
     {
         assert!(rule.may(Role::Manager) && rule.may(Role::Operator), "{}", rule.name);
+    }
+    for wanted in [
+        "GET /v1/venues/{venue}/owed",
+        "POST /v1/venues/{venue}/owed/{booking}/settle",
+        "POST /v1/venues/{venue}/drawers/{drawer}/take-out",
+    ] {
+        assert_eq!(row(wanted).roles(), "counter, manager, operator", "{wanted}");
     }
     assert!(!row("POST /v1/bookings").may(Role::Gate));
     for buyer in [Role::Visitor, Role::Kiosk, Role::Counter, Role::Reseller] {

@@ -23,12 +23,13 @@ use rotunda_front::backend::{
 use rotunda_front::trace::RandomSource;
 use rotunda_inventory::live::{PollResult, Watcher};
 use rotunda_inventory::queries;
-use rotunda_inventory::rows::MapRows;
+use rotunda_inventory::rows::{MapRows, ReadRows};
 use rotunda_inventory::{Inventory, Limits};
 use rotunda_protocol::proto::admin;
 use rotunda_protocol::session::{SessionChange, SessionInfo};
 use rotunda_protocol::shard_map::{NodeInfo, ReplicaInfo, ShardInfo, VenueInfo};
 use rotunda_protocol::token::{AuditStamp, Holder, TokenInfo, plain_name, qualified_name};
+use rotunda_protocol::version::RULES_V4;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -54,6 +55,8 @@ struct Shard {
     /// new venue, increases the version of the shard map by one.
     changes: u64,
     cluster_version: u32,
+    /// Size of all commands so far, in bytes.
+    logged: usize,
 }
 
 /// A fault for the next call. If that call submits no command, every fault except `Panic` and `Healthy` means that the
@@ -107,6 +110,7 @@ impl FakeCluster {
             limits: ClusterLimits::default(),
             changes: 0,
             cluster_version: 0,
+            logged: 0,
         };
         Arc::new(Self {
             shard: Arc::new(Mutex::new(shard)),
@@ -152,6 +156,23 @@ impl FakeCluster {
         self.fault.lock().insert(0, fault);
     }
 
+    /// The bytes that a request adds to the log, and to the rows of the shard and the meta group. Then restores the rows.
+    pub(crate) async fn measure(&self, request: impl Future) -> (usize, usize) {
+        let (before, logged, size) = {
+            let shard = self.shard.lock();
+            let meta = (shard.tokens.clone(), shard.sessions.clone(), shard.limits.clone());
+            ((shard.rows.clone(), meta), shard.logged, shard.size())
+        };
+        request.await;
+        let shard = &mut *self.shard.lock();
+        let added = (shard.logged - logged, shard.size().saturating_sub(size));
+        (shard.rows, (shard.tokens, shard.sessions, shard.limits)) = before;
+        if added.0 > 0 {
+            shard.inventory.load(&shard.rows).unwrap();
+        }
+        added
+    }
+
     /// A hash of all rows, to verify that a request had no effect.
     pub(crate) fn state_hash(&self) -> [u8; 16] {
         self.shard.lock().inventory.state_hash()
@@ -193,10 +214,25 @@ impl FakeCluster {
 }
 
 impl Shard {
+    fn size(&self) -> usize {
+        let mut size = format!("{:?}{:?}{:?}", self.tokens, self.sessions, self.limits).len();
+        let mut add = |key: &[u8], value: &[u8]| {
+            size += key.len() + value.len();
+            std::ops::ControlFlow::Continue(())
+        };
+        self.rows.scan(&[], &[u8::MAX], &mut add).unwrap();
+        size
+    }
+
     fn apply(&mut self, command: Command) -> Reply {
         self.index += 1;
+        self.logged += rotunda_booking::codec::encode_command(&command).len();
         let entry = Entry {
-            rules: Rules::NEWEST,
+            rules: if self.cluster_version >= RULES_V4 {
+                Rules::V4
+            } else {
+                Rules::V3
+            },
             stamp: self.now,
             commands: vec![command],
         };

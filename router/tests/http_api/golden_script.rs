@@ -23,6 +23,7 @@
 //! - `$1`, `$2` and so on are the ids of the bookings and orders and the secrets of the tokens that the script has
 //!   created, counted together.
 //! - `$leg1` is the id of the first booking that belongs to an order.
+//! - `$reference1` is the reference of the first booking or order.
 //! - `$t1` is the id of the first ticket.
 //! - `$qr1` is the text of the first QR code, and `$forged1` the same text with another last character.
 //! - `$code1` is the code of the first sign-in link, gift card or promo code, `$link1` its name as a token, and `$cookie1` the first cookie.
@@ -67,29 +68,19 @@ const SHOWN_OF_QUOTAS: &[&str] = &["ratelimit-policy", "ratelimit"];
 
 pub(crate) async fn run(path: &Path) {
     let text = std::fs::read_to_string(path).unwrap();
-    let starts = |with: &str| text.lines().any(|line| line == with);
-    let router = if starts("> empty") {
-        TestRouter::empty(config())
-    } else if starts("> contact keys") {
-        TestRouter::with_contact_keys().await
-    } else if starts("> new cluster") {
-        TestRouter::with_orders(config()).await
-    } else {
-        TestRouter::with_catalogue(config()).await
-    };
-    let mut names = Names::default();
+    let mut script = Script::start(&text).await;
     let mut actual = String::new();
     for (n, exchange) in text.split("\n===\n").enumerate() {
         let request_text = exchange
             .split_once("\n---")
             .map_or(exchange, |(request_text, _)| request_text)
             .trim_end();
-        let answer = perform(&router, request_text, &names).await;
-        names.learn(&answer);
+        let request = script.prepare(request_text).await;
+        let answer = script.send(&request).await;
         if n > 0 {
             actual.push_str("\n===\n");
         }
-        let _ = write!(actual, "{request_text}\n---\n{}", names.mask(show(&answer)));
+        let _ = write!(actual, "{request_text}\n---\n{}", script.names.mask(show(&answer)));
     }
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(path, actual).unwrap();
@@ -98,10 +89,68 @@ pub(crate) async fn run(path: &Path) {
     }
 }
 
+/// A script that is being run.
+pub(crate) struct Script {
+    router: TestRouter,
+    names: Names,
+}
+
+/// A request of a script, without placeholders.
+#[derive(Clone)]
+pub(crate) struct Prepared {
+    pub(crate) method: String,
+    pub(crate) path: String,
+    pub(crate) headers: Vec<(String, String)>,
+    pub(crate) body: String,
+}
+
+impl Prepared {
+    pub(crate) fn set_header(&mut self, name: &str, value: &str) {
+        self.headers.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
+        self.headers.push((name.to_owned(), value.to_owned()));
+    }
+}
+
+impl Script {
+    /// Starts the router and the cluster that a script needs.
+    pub(crate) async fn start(text: &str) -> Self {
+        let starts = |with: &str| text.lines().any(|line| line == with);
+        let router = if starts("> empty") {
+            TestRouter::empty(config())
+        } else if starts("> contact keys") {
+            TestRouter::with_contact_keys().await
+        } else if starts("> new cluster") {
+            TestRouter::with_orders(config()).await
+        } else {
+            TestRouter::with_catalogue(config()).await
+        };
+        let names = Names::default();
+        Self { router, names }
+    }
+
+    /// Follows the instructions before a request, and returns the request.
+    pub(crate) async fn prepare(&self, request_text: &str) -> Prepared {
+        prepare(&self.router, request_text, &self.names).await
+    }
+
+    /// Sends a request, and learns the ids of its response.
+    pub(crate) async fn send(&mut self, request: &Prepared) -> Answer {
+        let answer = perform(&self.router, request).await;
+        self.names.learn(&answer);
+        answer
+    }
+
+    /// The bytes that a request adds to the log and to the rows. The cluster forgets the request afterwards.
+    pub(crate) async fn measure(&self, request: &Prepared) -> (usize, usize) {
+        self.router.cluster.measure(perform(&self.router, request)).await
+    }
+}
+
 /// Ids and codes from earlier responses, for the placeholders.
 #[derive(Default)]
 struct Names {
     bookings: Vec<String>,
+    references: Vec<String>,
     legs: Vec<String>,
     tickets: Vec<String>,
     codes: Vec<String>,
@@ -125,6 +174,7 @@ impl Names {
         };
         if answer.status == 201 {
             note(&mut self.bookings, &json["id"]);
+            note(&mut self.references, &json["reference"]);
             note(&mut self.bookings, &json["secret"]);
             note(&mut self.link_codes, &json["code"]);
             note(&mut self.links, &json["token"]);
@@ -160,6 +210,7 @@ impl Names {
             .fold(text.to_owned(), |text, (name, claim)| text.replace(name, claim));
         let forged: Vec<String> = self.codes.iter().map(|code| forged(code)).collect();
         [
+            ("$reference", &self.references),
             ("$leg", &self.legs),
             ("$code", &self.link_codes),
             ("$link", &self.links),
@@ -186,7 +237,7 @@ pub(crate) fn forged(code: &str) -> String {
     forged
 }
 
-async fn perform(router: &TestRouter, request_text: &str, names: &Names) -> Answer {
+async fn prepare(router: &TestRouter, request_text: &str, names: &Names) -> Prepared {
     let mut lines = request_text.lines();
     let line = loop {
         let line = lines.next().expect("an exchange has a request");
@@ -242,11 +293,29 @@ async fn perform(router: &TestRouter, request_text: &str, names: &Names) -> Answ
         }
         body => names.substitute(&body.join("\n")),
     };
+    let (method, path) = (method.to_owned(), path.to_owned());
+    Prepared {
+        method,
+        path,
+        headers,
+        body,
+    }
+}
+
+async fn perform(
+    router: &TestRouter,
+    Prepared {
+        method,
+        path,
+        headers,
+        body,
+    }: &Prepared,
+) -> Answer {
     let headers: Vec<(&str, &str)> = headers
         .iter()
         .map(|(name, value)| (name.as_str(), value.as_str()))
         .collect();
-    let answer = router.send(request(method, path, &headers, body)).await;
+    let answer = router.send(request(method, path, &headers, body.clone())).await;
     // After a webhook the router goes on with the order in the background.
     for _ in 0..100 {
         tokio::task::yield_now().await;

@@ -21,6 +21,7 @@ mod invoices;
 mod limits;
 mod load_balancers;
 mod memory;
+mod money;
 mod orders;
 mod pages;
 mod prober;
@@ -33,6 +34,7 @@ mod scripted_provider;
 mod sessions;
 mod sockets;
 mod staff;
+mod stored_bytes;
 mod test_router;
 mod tls;
 
@@ -86,6 +88,7 @@ scripts! {
     staff_read_the_event_feed
     cluster_errors_say_what_to_do
     counter_takes_cash
+    counter_settles_what_is_owed
     remaining_routes
     staff_correct_mistakes
     gates_scan_tickets

@@ -26,9 +26,9 @@ use crate::test_router::{Answer, TestRouter, config, hold, key, request};
 
 /// The Lisbon Pass for one adult.
 const PASS: &str = r#"{"bundle":"lisbon-pass","units":{"adult":1},"slots":["general@2026-12-02T10:00+00:00","general@2026-12-02T14:00+00:00"]}"#;
+/// One adult at each museum of the pass, for their own prices.
+const TWO_MUSEUMS: &str = r#"{"lines":[{"venue":"lisbon-tides","slot":"general@2026-12-02T10:00+00:00","unit":"adult","quantity":1},{"venue":"lisbon-azulejo","slot":"general@2026-12-02T14:00+00:00","unit":"adult","quantity":1}]}"#;
 const PAYMENT: &str = r#"{"return_url":"https://tickets.example.org/thanks"}"#;
-/// Price of the pass.
-const PRICE: i64 = 1_900;
 
 /// Repeats a request, as a shop does, until the response is neither a 202 nor a retryable error.
 async fn insist(router: &TestRouter, path: &str, key: &str, body: &str) -> Answer {
@@ -66,12 +66,12 @@ async fn vacancies(router: &TestRouter) -> Vec<u64> {
     left
 }
 
-/// Buys a pass and cancels it, one line at a time. Each call needs another `n`, from which the idempotency keys are
+/// Buys tickets for two museums and cancels them, one line at a time. Each call needs another `n`, from which the idempotency keys are
 /// made.
 async fn buy_and_cancel(router: &TestRouter, n: u32) {
     let key = |step| key(n * 10 + step);
     let kept = router.provider.kept();
-    let placed = insist(router, "/v1/orders", &key(1), PASS).await;
+    let placed = insist(router, "/v1/orders", &key(1), TWO_MUSEUMS).await;
     assert_eq!(placed.status, 201, "{:?}", placed.body);
     let order = format!("/v1/orders/{}", text(&placed, "id"));
     let begun = insist(router, &format!("{order}/payments"), &key(2), PAYMENT).await;
@@ -80,7 +80,7 @@ async fn buy_and_cancel(router: &TestRouter, n: u32) {
     let done = insist(router, &format!("{order}/confirm"), &key(3), "").await;
     assert_eq!((text(&done, "status"), done.status.as_u16()), ("done".to_owned(), 200));
     assert_eq!(done.json()["tickets"].as_array().unwrap().len(), 2);
-    assert_eq!(router.provider.kept(), kept + PRICE);
+    assert_eq!(router.provider.kept(), kept + 2_200);
     let cancel = format!("{order}/cancel");
     let cancelled = insist(router, &cancel, &key(4), r#"{"lines":[1]}"#).await;
     assert_eq!(cancelled.status, 200, "{:?}", cancelled.body);

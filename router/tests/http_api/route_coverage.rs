@@ -41,7 +41,7 @@ fn fits(template: &str, path: &str) -> bool {
 }
 
 /// Method, path and status of each exchange in a script.
-fn exchanges(text: &str) -> impl Iterator<Item = (&str, &str, u16)> {
+pub(crate) fn exchanges(text: &str) -> impl Iterator<Item = (&str, &str, u16)> {
     text.split("\n===\n").filter_map(|exchange| {
         let (request_text, answer) = exchange.split_once("\n---\n")?;
         let line = request_text
@@ -53,27 +53,35 @@ fn exchanges(text: &str) -> impl Iterator<Item = (&str, &str, u16)> {
     })
 }
 
-#[test]
-fn scripts_cover_success_and_failure_of_every_route() {
+/// Method and path template of each route of the contract.
+pub(crate) fn routes() -> Vec<(String, String)> {
     let document: serde_json::Value = serde_json::from_str(&api::openapi()).unwrap();
     let items = document["paths"].as_object().unwrap().iter();
-    let routes: Vec<(String, String)> = items
+    items
         .flat_map(|(path, item)| {
             let methods = item.as_object().unwrap().keys();
             methods.map(move |method| (method.to_uppercase(), path.clone()))
         })
-        .collect();
+        .collect()
+}
+
+/// The route of a request. A template with a literal segment is more specific than one with a parameter in its place.
+pub(crate) fn route_of<'a>(routes: &'a [(String, String)], method: &str, path: &str) -> Option<&'a (String, String)> {
+    let fitting = routes
+        .iter()
+        .filter(|(known, template)| known == method && fits(template, path));
+    fitting.min_by_key(|(_, template)| template.matches('{').count())
+}
+
+#[test]
+fn scripts_cover_success_and_failure_of_every_route() {
+    let routes = routes();
     let mut seen: BTreeMap<&(String, String), BTreeSet<bool>> = BTreeMap::new();
     let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("testscripts");
     for file in std::fs::read_dir(scripts).unwrap() {
         let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
         for (method, path, status) in exchanges(&text) {
-            // A template with a literal segment is more specific than one with a parameter in its place.
-            let route = routes
-                .iter()
-                .filter(|(known, template)| known == method && fits(template, path))
-                .min_by_key(|(_, template)| template.matches('{').count());
-            if let Some(route) = route {
+            if let Some(route) = route_of(&routes, method, path) {
                 seen.entry(route).or_default().insert(status < 400);
             }
         }

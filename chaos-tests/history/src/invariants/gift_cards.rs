@@ -7,12 +7,13 @@
 
 use std::collections::BTreeMap;
 
-use rotunda_booking::command::Operation;
+use rotunda_booking::command::{Operation, Rules};
 use rotunda_booking::goods::FIRST_LINE;
 use rotunda_booking::ids::{BookingId, VenueNo};
 use rotunda_booking::ledger::Account;
 use rotunda_booking::orders::{DebitKind, OrderId, OrderStatus};
 use rotunda_booking::outcome::{BookingView, Outcome, RefusalCode};
+use rotunda_booking::time::Timestamp;
 use rotunda_booking::vouchers::{
     DebitRequest, DebitStep, DebitView, GiftCardCode, Voucher, VoucherCommand, VoucherOutcome,
 };
@@ -72,6 +73,8 @@ struct Pool {
     loaded: i64,
     /// What they have taken and not returned.
     kept: i64,
+    /// The expiry of a gift card that staff have issued or changed.
+    expires_at: Option<Timestamp>,
 }
 
 /// All vouchers, by the commands of the logs.
@@ -90,7 +93,7 @@ impl Vouchers {
     fn follow(&mut self, step: &Step, verdict: &mut Verdict) -> Vec<String> {
         let mut wrong = Vec::new();
         if let Some((request, view)) = debit_of(step) {
-            wrong.extend(self.debit(request, view, verdict));
+            wrong.extend(self.debit(step, request, view, verdict));
         }
         match (&step.command.operation, step.effect()) {
             (Operation::Voucher(command), Some(Outcome::Voucher(outcome))) => {
@@ -122,6 +125,9 @@ impl Vouchers {
             ),
             VoucherOutcome::Debit(_) => return None,
         };
+        if let VoucherOutcome::GiftCard(card) = outcome {
+            pool.expires_at = card.expires_at;
+        }
         match command {
             VoucherCommand::IssueGiftCard { amount, .. } => pool.loaded += amount,
             VoucherCommand::ChangeGiftCard { change, .. } => pool.loaded += change.adjustment,
@@ -156,7 +162,13 @@ impl Vouchers {
         wrong
     }
 
-    fn debit(&mut self, request: &DebitRequest, view: &DebitView, verdict: &mut Verdict) -> Option<String> {
+    fn debit(
+        &mut self,
+        step: &Step,
+        request: &DebitRequest,
+        view: &DebitView,
+        verdict: &mut Verdict,
+    ) -> Option<String> {
         let (pool, name, [took, was_empty]) = match &request.voucher {
             Voucher::GiftCard(code) => (
                 self.cards.entry(*code).or_default(),
@@ -178,6 +190,11 @@ impl Vouchers {
             .as_ref()
             .is_some_and(|refusal| refusal.code == RefusalCode::VoucherUsedUp);
         let had_left = pool.loaded - pool.kept;
+        // Money that returns to an expired card renews it for 90 days, without the balance that had expired.
+        if view.returned > returned && pool.expires_at.is_some_and(|end| end <= step.now) {
+            pool.expires_at = Some(step.now.plus_minutes(90 * 24 * 60));
+            pool.loaded -= if step.rules >= Rules::V4 { had_left } else { 0 };
+        }
         pool.kept += (view.taken - taken) - (view.returned - returned);
         verdict.count(took, u64::from(view.taken > taken));
         verdict.count(was_empty, u64::from(is_empty));
@@ -212,7 +229,7 @@ fn code_name(code: &str) -> String {
     format!("promo code {code}")
 }
 
-fn overspent(name: &str, Pool { loaded, kept }: Pool) -> Option<String> {
+fn overspent(name: &str, Pool { loaded, kept, .. }: Pool) -> Option<String> {
     (kept > loaded).then(|| format!("OVERSPENT: orders keep {kept} of {name}, which has {loaded}"))
 }
 
@@ -222,7 +239,7 @@ fn check_stored(evidence: &Evidence<'_>, vouchers: &Vouchers, verdict: &mut Verd
         verdict.count("gift cards", books.gift_cards.len() as u64);
         verdict.count("promo codes", books.promo_codes.len() as u64);
         for card in &books.gift_cards {
-            let Pool { loaded, kept } = vouchers.cards.get(&card.code).copied().unwrap_or_default();
+            let Pool { loaded, kept, .. } = vouchers.cards.get(&card.code).copied().unwrap_or_default();
             if card.balance != loaded - kept {
                 let (name, balance) = (card_name(card.code), card.balance);
                 let text = format!("{name} has {balance}, but {loaded} were loaded, and orders keep {kept}");

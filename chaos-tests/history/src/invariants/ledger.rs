@@ -121,7 +121,7 @@ impl Books {
                 verdict.count("prices", view.lines.len() as u64);
                 verdict.count("goods priced", view.goods.len() as u64);
                 wrong.extend(sum_errors(view));
-                wrong.extend(line_errors(pools, view, Vec::new(), step.now, verdict));
+                wrong.extend(line_errors(pools, view, Vec::new(), step, verdict));
                 wrong.extend(goods_errors(pools, view));
             }
             (Operation::Confirm { booking, .. }, Some(Outcome::Booking(view))) => {
@@ -168,7 +168,7 @@ impl Books {
                     .filter(|(number, _)| sale.lines.contains_key(number));
                 let before = before.map(|(_, line)| line.clone()).collect();
                 wrong.extend(sum_errors(view));
-                wrong.extend(line_errors(pools, view, before, step.now, verdict));
+                wrong.extend(line_errors(pools, view, before, step, verdict));
                 let keeps_tickets = step.rules >= Rules::V2;
                 wrong.extend(kept_tickets_error(&sale.tickets, &valid_tickets(view), keeps_tickets));
                 let (money, persons) = sale.reverse(&[]);

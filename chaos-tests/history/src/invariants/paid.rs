@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::ledger::Account;
+use rotunda_booking::money::Payable;
 use rotunda_booking::orders::{DebitSource, OrderStatus, RefundState};
 use rotunda_booking::outcome::{BookingStatus, BookingView};
 use rotunda_booking::vouchers::Voucher;
@@ -95,12 +96,12 @@ fn number(order: &FinalOrder<'_>) -> (u32, u64) {
     (order.view.id.venue.0, order.view.id.seq)
 }
 
-/// What drawers and card terminals have kept, by venue and sequence number of a booking or order.
+/// What drawers and card terminals have kept, before cash was rounded, by venue and sequence number of a booking or order.
 fn at_counters(evidence: &Evidence<'_>) -> BTreeMap<(VenueNo, u64), i64> {
     let mut kept = BTreeMap::new();
     for (_, venue, books) in evidence.books() {
         for line in &books.ledger {
-            let amount = posted(line, Account::Cash) + posted(line, Account::Card);
+            let amount = posted(line, Account::Cash) + posted(line, Account::Card) + posted(line, Account::Rounding);
             if amount != 0 {
                 *kept.entry((venue, line.booking)).or_default() += amount;
             }
@@ -123,7 +124,17 @@ fn check_discount(order: &FinalOrder<'_>, debits: &Debits<'_>, verdict: &mut Ver
     let mut kept = debits.of_order(order.view.id);
     let has_code = kept.any(|(_, voucher, kept)| matches!(voucher, Voucher::PromoCode { .. }) && kept > 0);
     verdict.count("orders with a discount", u64::from(given > 0));
-    if given != 0 && !has_code {
+    // Museums that cancel all discounted places free the code's use, and an exchange waives what no provider takes.
+    let mut remaining = order
+        .legs
+        .iter()
+        .filter(|leg| leg.status != BookingStatus::Cancelled)
+        .flat_map(|leg| &leg.lines);
+    let is_freed = record.state.cancellations.iter().any(|known| known.by_venue.is_some())
+        && remaining
+            .all(|line| line.cancelled || line.total == 0 || line.total == line.unit_price * i64::from(line.quantity));
+    let waivable = record.state.exchanges.len() as i64 * (Payable::of(&order.view.currency).minimum - 1);
+    if !(0..=waivable).contains(&given) && !has_code && !is_freed {
         verdict.add(order.finding(&format!("it has a discount of {given} without a use of a promo code")));
     } else if given != promised && record.state.exchanges.is_empty() {
         verdict.add(order.finding(&format!(

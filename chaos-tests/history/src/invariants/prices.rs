@@ -2,10 +2,13 @@
 //! with the product. `ledger` uses it.
 
 use rotunda_booking::catalogue::{PriceRule, ProductDefinition};
+use rotunda_booking::command::Rules;
 use rotunda_booking::goods::{FIRST_LINE, GoodView};
+use rotunda_booking::money::Payable;
 use rotunda_booking::outcome::{BookingView, LineView};
 use rotunda_booking::time::Timestamp;
 
+use super::evidence::Step;
 use super::pools::Pools;
 use super::verdict::Verdict;
 
@@ -49,18 +52,24 @@ pub(super) fn sum_errors(view: &BookingView) -> Vec<String> {
     wrong
 }
 
-/// Compares the slot lines that were priced at `now` with the catalogue. `pools` do not contain them yet. `before` are
-/// the lines that a rebooking replaces: if their product has price rules, tickets that stay keep their price.
+/// Compares the slot lines that a step has priced with the catalogue. `pools` do not contain them yet. `before` are
+/// the lines that a rebooking replaces: tickets that stay keep their price, before version 4 of the rules only if their
+/// product has price rules.
 pub(super) fn line_errors(
     pools: &Pools,
     view: &BookingView,
     mut before: Vec<LineView>,
-    now: Timestamp,
+    step: &Step,
     verdict: &mut Verdict,
 ) -> Vec<String> {
     let (venue, mut wrong) = (view.id.venue, Vec::new());
     let Some(definition) = pools.definition(venue) else {
         return wrong;
+    };
+    let smallest = if step.rules >= Rules::V4 {
+        Payable::of(&view.currency).step
+    } else {
+        1
     };
     for line in &view.lines {
         let product = definition.products.iter().find(|known| known.slug == line.slot.product);
@@ -68,18 +77,19 @@ pub(super) fn line_errors(
         let sold = pools
             .slot(venue, &line.slot)
             .map_or((0, 0), |slot| (slot.confirmed, slot.capacity()));
-        let matching = rules.iter().filter(|rule| applies(rule, line, sold, now));
+        let matching = rules.iter().filter(|rule| applies(rule, line, sold, step.now));
         let change: i64 = matching.map(|rule| i64::from(rule.basis_points)).sum();
         verdict.count("prices changed by rules", u64::from(change != 0));
         let mut prices = Vec::new();
         let mut further = line.quantity;
-        let stays = |old: &&mut LineView| !rules.is_empty() && (&old.slot, &old.unit) == (&line.slot, &line.unit);
+        let keeps = step.rules >= Rules::V4 || !rules.is_empty();
+        let stays = |old: &&mut LineView| keeps && (&old.slot, &old.unit) == (&line.slot, &line.unit);
         for old in before.iter_mut().filter(stays) {
             let kept = old.quantity.min(further);
             (old.quantity, further) = (old.quantity - kept, further - kept);
             prices.extend((kept > 0).then_some(Some(old.unit_price)));
         }
-        prices.extend((further > 0).then(|| changed_price(product?, &line.unit, change)));
+        prices.extend((further > 0).then(|| changed_price(product?, &line.unit, change, smallest)));
         if let Some(price) = prices.iter().find(|price| **price != Some(line.unit_price)) {
             let (unit, charged) = (&line.unit, line.unit_price);
             wrong.push(format!("{unit} is priced {charged}, {price:?} in the catalogue"));
@@ -134,9 +144,14 @@ fn applies(rule: &PriceRule, line: &LineView, (confirmed, capacity): (i64, i64),
         && i64::from(rule.min_sold_basis_points.unwrap_or(0)) * capacity <= confirmed * WHOLE
 }
 
-fn changed_price(product: &ProductDefinition, unit: &str, change: i64) -> Option<i64> {
+fn changed_price(product: &ProductDefinition, unit: &str, change: i64, smallest: i64) -> Option<i64> {
     let list = product.units.iter().find(|known| known.slug == unit)?.price;
     let price = list.checked_mul((WHOLE + change).max(0))?.checked_add(WHOLE / 2)? / WHOLE;
+    let price = if change == 0 {
+        price
+    } else {
+        price + (-price).rem_euclid(smallest)
+    };
     let limits = product.pricing.limits.iter().find(|limits| limits.unit == unit);
     let (floor, ceiling) = limits.map_or((None, None), |limits| (limits.min_price, limits.max_price));
     Some(price.max(floor.unwrap_or(0)).min(ceiling.unwrap_or(i64::MAX)))

@@ -332,7 +332,9 @@ impl Buyer {
             });
             held.await;
         }
-        if self.rng.per_mille(800) {
+        if self.vouchers.is_some() && self.rng.per_mille(250) {
+            self.pay_at_counter(order).await;
+        } else if self.rng.per_mille(800) {
             self.pay(order).await;
         }
     }

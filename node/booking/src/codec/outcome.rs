@@ -7,8 +7,8 @@ use crate::ids::BookingId;
 use crate::ids::TicketId;
 use crate::outcome::{BookingView, DrawerView, LineView, Refusal, RefusalCode, TicketView};
 
-/// A cash drawer without `given_back` (refunds). `variants::drawer` appends that amount if it is not zero, because the
-/// first release stored drawers without it.
+/// A cash drawer without `given_back` and `moved`. `variants::drawer` appends these amounts if they are not zero, because
+/// earlier releases stored drawers without them.
 impl Wire for DrawerView {
     const LAYOUT: &'static Layout = &Layout::Handwritten("DrawerView");
 
@@ -31,6 +31,7 @@ impl Wire for DrawerView {
             float: reader.take()?,
             sales: reader.take()?,
             given_back: 0,
+            moved: 0,
             bookings: reader.take()?,
             counted: reader.take()?,
         })

@@ -64,42 +64,52 @@ pub(crate) mod rebook {
     }
 }
 
-/// The first release stored cash drawers without the refunded amount, so it follows only if it is not zero.
+/// The first release stored cash drawers without the refunded amount, and the second one without the moved amount. So
+/// they follow only if they are needed.
 pub(crate) mod drawer {
-    use super::{CodecError, DrawerView, Reader, Writer, appended};
+    use super::{CodecError, DrawerView, Reader, Writer};
 
-    pub(crate) fn write(writer: &mut Writer, [plain, refunded]: [u8; 2], view: &DrawerView) {
-        writer.put(if view.given_back == 0 { &plain } else { &refunded });
+    pub(crate) fn write(writer: &mut Writer, numbers: [u8; 3], view: &DrawerView) {
+        let form = if view.moved == 0 {
+            usize::from(view.given_back != 0)
+        } else {
+            2
+        };
+        writer.put(&numbers[form]);
+        write_form(writer, form, view);
+    }
+
+    /// `form` is the number of amounts that follow.
+    pub(super) fn write_form(writer: &mut Writer, form: usize, view: &DrawerView) {
         writer.put(view);
-        if view.given_back != 0 {
-            writer.put(&view.given_back);
-        }
+        [view.given_back, view.moved][..form]
+            .iter()
+            .for_each(|amount| writer.put(amount));
     }
 
     pub(crate) fn read(reader: &mut Reader<'_>, form: usize) -> Result<DrawerView, CodecError> {
-        let view: DrawerView = reader.take()?;
-        let given_back = appended(reader, form)?.unwrap_or(0);
-        Ok(DrawerView { given_back, ..view })
+        let mut view: DrawerView = reader.take()?;
+        for amount in [&mut view.given_back, &mut view.moved].into_iter().take(form) {
+            *amount = reader.take()?;
+        }
+        Ok(view)
     }
 }
 
-/// A list of cash drawers, each followed by the refunded amount, which its own layout lacks.
+/// A list of cash drawers, each followed by the refunded amount and, if any drawer has one, by the moved amount.
 pub(crate) mod drawers {
-    use super::{CodecError, DrawerView, Reader, Writer};
+    use super::{CodecError, DrawerView, Reader, Writer, drawer};
 
-    pub(crate) fn write(writer: &mut Writer, [number]: [u8; 1], drawers: &[DrawerView]) {
-        writer.put(&number);
+    pub(crate) fn write(writer: &mut Writer, numbers: [u8; 2], drawers: &[DrawerView]) {
+        let form = usize::from(drawers.iter().any(|view| view.moved != 0));
+        writer.put(&numbers[form]);
         writer.length(drawers.len());
-        for view in drawers {
-            writer.put(view);
-            writer.put(&view.given_back);
-        }
+        drawers
+            .iter()
+            .for_each(|view| drawer::write_form(writer, form + 1, view));
     }
 
-    pub(crate) fn read(reader: &mut Reader<'_>, _form: usize) -> Result<Vec<DrawerView>, CodecError> {
-        let drawers = reader.take::<Vec<(DrawerView, i64)>>()?.into_iter();
-        Ok(drawers
-            .map(|(view, given_back)| DrawerView { given_back, ..view })
-            .collect())
+    pub(crate) fn read(reader: &mut Reader<'_>, form: usize) -> Result<Vec<DrawerView>, CodecError> {
+        (0..reader.length()?).map(|_| drawer::read(reader, form + 1)).collect()
     }
 }

@@ -5,7 +5,7 @@ use crate::codec::wire::Wire;
 use crate::command::{HoldExtras, HoldRequest, LineRequest, Payment};
 use crate::ids::{BookingId, VenueNo};
 use crate::invoices::RecipientChange;
-use crate::outcome::LineView;
+use crate::outcome::{LineProblem, LineView};
 use crate::time::Timestamp;
 use crate::vouchers::{DebitRequest, DiscountTerms, Voucher};
 
@@ -216,6 +216,14 @@ pub enum LegStep {
     /// Check an exchange and compute its difference in price. Changes nothing.
     #[wire(7, since = V3)]
     Quote(LegQuote),
+    /// Check a cancellation and compute what its lines have cost. Changes nothing.
+    #[wire(8, since = V4)]
+    CheckCancel {
+        /// The lines; empty for all remaining ones.
+        lines: Vec<u16>,
+        /// Whether staff cancel them.
+        by_staff: bool,
+    },
 }
 
 /// An exchange of a leg's places that the buyer considers.
@@ -243,7 +251,9 @@ pub struct LegExchange {
     pub lines: Vec<LineRequest>,
     /// Whether the new places have the prices of the old ones, as in a bundle. They must then be for the same tickets.
     pub keeps_prices: bool,
-    /// Starts of the new slots that the order's promo code includes. Tickets keep their discount only in these.
+    /// Starts of the new slots that the order's promo code includes. Only their tickets get a discount.
+    /// If the code takes off a share, its negated basis points follow. No slot has such a start, so rules before version
+    /// 4 ignore it, and workers need not know the cluster's version.
     pub discounted: Vec<Timestamp>,
     /// What the buyer has paid for the exchange, in minor units.
     pub paid: i64,
@@ -343,6 +353,14 @@ pub enum Report {
     /// The buyer enters a gift card or a promo code. One that the order has already is ignored.
     #[wire(20, since = V3)]
     VoucherEntered(Voucher),
+    /// The buyer takes a gift card or the promo code off an open order. Payments that were begun no longer count.
+    #[wire(25, since = V4)]
+    VoucherRemoved {
+        /// Index of the debit.
+        debit: u16,
+        /// For a promo code: the tax of each line of each leg without the discount, which only the legs know.
+        taxes: Vec<Vec<i64>>,
+    },
     /// A voucher's venue has answered a debit.
     #[wire(21, since = V3)]
     DebitTaken {
@@ -361,7 +379,8 @@ pub enum Report {
         /// What it has returned altogether.
         total: i64,
     },
-    /// Staff have taken what is due at a counter of the order's home. Routers accept this only from staff.
+    /// Staff have taken what is due for the order or its exchange, at a counter of the order's home. Routers accept this
+    /// only from staff.
     #[wire(23, since = V3)]
     PaidAtCounter(Payment),
     /// Staff will pay further refunds of a payment at the counter in this way.
@@ -383,6 +402,16 @@ pub enum Report {
     CancellationRequested {
         /// For each leg its index and the lines; no lines stand for all remaining ones.
         legs: Vec<(u16, Vec<u16>)>,
+    },
+    /// Like [`Report::CancellationRequested`], after the router has checked it at all legs.
+    #[wire(26, since = V4)]
+    CancellationChecked {
+        /// See [`Report::CancellationRequested`].
+        legs: Vec<(u16, Vec<u16>)>,
+        /// How staff pay out what was paid at a counter. A drawer that cannot pay refuses the cancellation.
+        refund_by: Option<Payment>,
+        /// The result of the check.
+        check: CancellationCheck,
     },
     /// The buyer or the staff exchange the places of a leg.
     #[wire(15, since = V3)]
@@ -447,6 +476,36 @@ pub enum Report {
         answer: RefundAnswer,
         /// The provider's id of the refund.
         provider_id: Option<String>,
+    },
+}
+
+impl Report {
+    /// The legs and lines whose cancellation this report requests.
+    #[must_use]
+    pub fn cancelled_legs(&self) -> Option<&[(u16, Vec<u16>)]> {
+        match self {
+            Self::CancellationRequested { legs } | Self::CancellationChecked { legs, .. } => Some(legs),
+            _ => None,
+        }
+    }
+}
+
+/// What the legs have answered to [`LegStep::CheckCancel`].
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
+pub enum CancellationCheck {
+    /// All would cancel, and the lines have cost this much, in minor units.
+    #[wire(0, since = V4)]
+    Refunds(i64),
+    /// One would refuse, so the order refuses with its reason. The request goes to the order nevertheless, because it
+    /// may be the retry of one that the order has accepted.
+    #[wire(1, since = V4)]
+    Refused {
+        /// Number of the [`RefusalCode`](crate::outcome::RefusalCode).
+        code: u8,
+        /// The explanation.
+        detail: String,
+        /// Problems of single lines, by their numbers in the order.
+        lines: Vec<LineProblem>,
     },
 }
 

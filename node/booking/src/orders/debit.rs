@@ -8,8 +8,10 @@
 //! A payment at a counter is a debit too. It is taken and returned at the home, without a worker.
 
 use super::instructions::Instruction;
-use super::order::{LegProgress, Order, OrderStatus, RefundPurpose};
+use super::order::{LegProgress, Order, OrderStatus};
+use super::refund::RefundPurpose;
 use crate::codec::wire::Wire;
+use crate::money::Payable;
 use crate::mutant::mutant;
 
 /// What a debit takes from. The numbers are stored.
@@ -88,6 +90,65 @@ impl Order {
         self.kept_of(DebitKind::PromoCode) > 0
     }
 
+    /// Whether the order itself was paid at a counter, and not only an exchange.
+    #[must_use]
+    pub fn was_paid_at_counter(&self) -> bool {
+        let mut debits = (0u16..).zip(&self.debits);
+        debits.any(|(index, debit)| debit.kind == DebitKind::Counter && !self.is_for_exchange(index))
+    }
+
+    /// Whether a debit pays the difference in price of an exchange.
+    #[must_use]
+    pub fn is_for_exchange(&self, debit: u16) -> bool {
+        self.exchanges.iter().any(|exchange| exchange.debit() == Some(debit))
+    }
+
+    /// Records money that a counter has taken, and returns the index of its debit.
+    pub fn add_counter_debit(&mut self, amount: i64) -> u16 {
+        self.debits.push(Debit {
+            kind: DebitKind::Counter,
+            wanted: amount,
+            taken: Some(amount),
+            returned: 0,
+        });
+        self.debits.len() as u16 - 1
+    }
+
+    /// Lets gift cards pay a little less, if a provider cannot take what they leave.
+    pub fn leave_payable(&mut self, payable: Payable) {
+        let due = payable.at_least(self.due());
+        if self.can_be_paid() && self.due() > 0 && due <= self.total() {
+            self.keep_at_most(self.total() - due);
+        }
+    }
+
+    /// Returns all that is left of a debit, without changing the price.
+    pub fn release_debit(&mut self, debit: u16) {
+        self.credit(debit, i64::MAX, RefundPurpose::Unused(debit));
+    }
+
+    /// What has reached gift cards again as refunds, without what the order never needed.
+    #[must_use]
+    pub fn refunded_to_gift_cards(&self) -> i64 {
+        let mut refunded = 0;
+        for (index, debit) in (0u16..)
+            .zip(&self.debits)
+            .filter(|(_, debit)| debit.kind == DebitKind::GiftCard)
+        {
+            let mut returned = debit.returned;
+            for credit in self.credits.iter().filter(|credit| credit.debit == index) {
+                let part = credit.amount.min(returned);
+                returned -= part;
+                refunded += if credit.purpose == RefundPurpose::Unused(index) {
+                    0
+                } else {
+                    part
+                };
+            }
+        }
+        refunded
+    }
+
     /// What goes back to payments and debits for a purpose, in minor units.
     #[must_use]
     pub fn returned_for(&self, purpose: RefundPurpose) -> i64 {
@@ -159,9 +220,19 @@ impl Order {
 
     /// Credits up to `amount` to the debits that took money, the newest first, and returns how much that was.
     pub(super) fn credit_money(&mut self, amount: i64, purpose: impl Fn(u16) -> RefundPurpose) -> i64 {
+        self.credit_newest(&[DebitKind::GiftCard, DebitKind::Counter], amount, purpose)
+    }
+
+    /// Like [`Order::credit_money`], for debits of these kinds.
+    pub(super) fn credit_newest(
+        &mut self,
+        kinds: &[DebitKind],
+        amount: i64,
+        purpose: impl Fn(u16) -> RefundPurpose,
+    ) -> i64 {
         let mut credited = 0;
         for index in (0..self.debits.len() as u16).rev() {
-            if self.debits[usize::from(index)].kind != DebitKind::PromoCode {
+            if kinds.contains(&self.debits[usize::from(index)].kind) {
                 credited += self.credit(index, amount - credited, purpose(index));
             }
         }
@@ -179,7 +250,7 @@ impl Order {
         }
     }
 
-    fn credit(&mut self, debit: u16, at_most: i64, purpose: RefundPurpose) -> i64 {
+    pub(super) fn credit(&mut self, debit: u16, at_most: i64, purpose: RefundPurpose) -> i64 {
         let amount = at_most.min(self.kept(debit)).max(0);
         if amount > 0 {
             self.credits.push(Credit { debit, amount, purpose });

@@ -4,7 +4,7 @@
 use super::{DebitKind, DebitSource, Instruction, OrderRecord, OrderView, Report};
 use crate::command::LineRequest;
 use crate::time::Timestamp;
-use crate::vouchers::{DebitRequest, DebitStep, DebitView, DiscountTerms, Voucher};
+use crate::vouchers::{DebitRequest, DebitStep, DebitView, Discount, DiscountTerms, Voucher};
 
 impl OrderView {
     /// The request for an instruction; `None` if the instruction is not about a voucher.
@@ -48,6 +48,15 @@ impl DebitRequest {
     }
 }
 
+impl Discount {
+    /// The share that [`OrderRecord::discounted_lines`] has stated, if the code is one.
+    #[must_use]
+    pub fn share_in(discounted: &[Timestamp]) -> Option<Self> {
+        let stated = discounted.last()?.0.checked_neg()?;
+        u32::try_from(stated).ok().map(Self::Share)
+    }
+}
+
 impl Voucher {
     /// The kind of the voucher's debits.
     #[must_use]
@@ -70,25 +79,44 @@ impl OrderRecord {
         })
     }
 
-    /// What the terms take off each held line of each leg.
+    /// Whether the terms include held places that cost something without a discount.
     #[must_use]
-    pub fn discounts(&self, terms: &DiscountTerms) -> Vec<Vec<i64>> {
+    pub fn has_places_for(&self, terms: &DiscountTerms) -> bool {
+        self.legs.iter().any(|leg| {
+            let mut lines = leg.held_lines.iter();
+            lines.any(|line| line.unit_price > 0 && terms.covers(leg.venue, &line.slot))
+        })
+    }
+
+    /// What the terms take off each held line of each leg, in multiples of `step`.
+    #[must_use]
+    pub fn discounts(&self, terms: &DiscountTerms, step: i64) -> Vec<Vec<i64>> {
         let lines = self.legs.iter().flat_map(|leg| {
             let lines = leg.held_lines.iter();
             lines.map(|line| (leg.venue, &line.slot, line.total))
         });
-        let mut parts = terms.split(lines).into_iter();
+        let mut parts = terms.split(lines, step).into_iter();
         let of_leg = |leg: &super::LegRecord| parts.by_ref().take(leg.held_lines.len()).collect();
         self.legs.iter().map(of_leg).collect()
     }
 
-    /// The starts of those new slots of an exchange that the order's promo code includes.
+    /// What the order's promo code means for the new slots of an exchange: see
+    /// [`LegExchange::discounted`](super::LegExchange::discounted).
     #[must_use]
     pub fn discounted_lines(&self, leg: u16, lines: &[LineRequest]) -> Vec<Timestamp> {
         match (&self.discount, self.legs.get(usize::from(leg))) {
             (Some(discount), Some(leg)) => {
                 let covers = |line: &&LineRequest| discount.terms.covers(leg.venue, &line.slot);
-                lines.iter().filter(covers).map(|line| line.slot.start).collect()
+                let share = match discount.terms.discount {
+                    Discount::Share(basis_points) => Some(Timestamp(-i64::from(basis_points))),
+                    Discount::Amount { .. } => None,
+                };
+                lines
+                    .iter()
+                    .filter(covers)
+                    .map(|line| line.slot.start)
+                    .chain(share)
+                    .collect()
             }
             _ => Vec::new(),
         }

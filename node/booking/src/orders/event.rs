@@ -2,7 +2,8 @@
 
 use super::debit::DebitKind;
 use super::exchange::ExchangeAnswer;
-use super::order::{PaymentState, RefundState};
+use super::order::PaymentState;
+use super::refund::RefundState;
 use crate::codec::wire::Wire;
 
 /// Something that happened to an order, reduced to what decides its state.

@@ -5,8 +5,12 @@
 //! much they cost more. The buyer then pays the difference, and the leg is instructed again. If it refuses now, because
 //! the places are gone, the money goes back. The visitors keep their old places until the exchange is done.
 
-use super::order::{CancellationState, Order, OrderStatus, Payment, PaymentState, RefundPurpose};
+use super::order::{CancellationState, Order, OrderStatus, Payment, PaymentState};
+use super::refund::RefundPurpose;
 use crate::codec::wire::Wire;
+
+/// Added to the index of a debit in [`Exchange::paid_by`]. An order has far fewer payments.
+const FIRST_DEBIT: u16 = 0x8000;
 
 /// An exchange of the places of one leg.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
@@ -15,10 +19,24 @@ pub struct Exchange {
     pub leg: u16,
     /// What the buyer has to pay first, in minor units: the difference in price, if the new places cost more.
     pub due: i64,
-    /// Index of the payment that pays the difference. The buyer may begin several, and the first paid one counts.
+    /// What pays the difference: see [`Exchange::payment`] and [`Exchange::debit`].
     pub paid_by: Option<u16>,
     /// How far it is.
     pub state: ExchangeState,
+}
+
+impl Exchange {
+    /// Index of the payment that pays the difference. The buyer may begin several, and the first paid one counts.
+    #[must_use]
+    pub fn payment(&self) -> Option<u16> {
+        self.paid_by.filter(|index| *index < FIRST_DEBIT)
+    }
+
+    /// Index of the debit, if the difference was paid at a counter.
+    #[must_use]
+    pub fn debit(&self) -> Option<u16> {
+        self.paid_by?.checked_sub(FIRST_DEBIT)
+    }
 }
 
 /// State of an exchange. The numbers are stored.
@@ -87,6 +105,13 @@ impl Order {
         self.open_exchange().is_some() && self.unpaid_exchange().is_none()
     }
 
+    /// Lets a debit of the counter pay the exchange that waits for the buyer's money.
+    pub fn pay_exchange_with(&mut self, debit: u16) {
+        if let Some(index) = self.unpaid_exchange() {
+            self.exchanges[usize::from(index)].paid_by = Some(FIRST_DEBIT + debit);
+        }
+    }
+
     pub(super) fn exchange_requested(&mut self, leg: u16) {
         if self.status == OrderStatus::Done && !self.is_exchanging() && usize::from(leg) < self.legs.len() {
             self.give_up_exchange();
@@ -107,7 +132,7 @@ impl Order {
     }
 
     /// `paid` is what the buyer had paid for the exchange when the venue answered.
-    pub(super) fn exchange_answered(&mut self, index: u16, paid: i64, answer: ExchangeAnswer) {
+    pub(super) fn exchange_answered(&mut self, index: u16, paid: i64, answer: ExchangeAnswer, reserved: i64) {
         let Some(exchange) = self.exchanges.get_mut(usize::from(index)) else {
             return;
         };
@@ -119,7 +144,7 @@ impl Order {
                 let leg = usize::from(exchange.leg);
                 self.legs[leg].total += difference;
                 // The price can fall while the buyer pays the difference.
-                self.return_money(paid - difference, RefundPurpose::Exchange(index));
+                self.return_money(paid - difference, RefundPurpose::Exchange(index), reserved);
             }
             (ExchangeState::Requested, ExchangeAnswer::CostsMore(due)) => {
                 exchange.due = due;
@@ -129,6 +154,11 @@ impl Order {
             // Not if the answer is late and from before the payment.
             (ExchangeState::Unpaid, ExchangeAnswer::Refused | ExchangeAnswer::CostsMore(_)) if paid > 0 => {
                 exchange.state = ExchangeState::Void;
+                if let (due, Some(debit)) = (exchange.due, exchange.debit()) {
+                    // The refund of a venue's own cancellation may have taken from this debit meanwhile.
+                    let missing = due - self.credit(debit, due, RefundPurpose::Unused(debit));
+                    self.return_money(missing, RefundPurpose::Exchange(index), reserved);
+                }
             }
             _ => {}
         }
@@ -138,7 +168,7 @@ impl Order {
     pub(super) fn choose_exchange_payment(&mut self) {
         let Some(index) = self.open_exchange() else { return };
         let exchange = &self.exchanges[usize::from(index)];
-        if exchange.state != ExchangeState::Unpaid {
+        if exchange.state != ExchangeState::Unpaid || exchange.debit().is_some() {
             return;
         }
         let due = exchange.due;
@@ -179,7 +209,9 @@ impl Order {
             .and_then(|payment| self.payments.get(usize::from(payment)));
         match exchange.state {
             ExchangeState::Requested => true,
-            ExchangeState::Unpaid => paid_by.is_some_and(|payment| payment.state == PaymentState::Captured),
+            ExchangeState::Unpaid => {
+                exchange.debit().is_some() || paid_by.is_some_and(|payment| payment.state == PaymentState::Captured)
+            }
             ExchangeState::Done | ExchangeState::Void => false,
         }
     }

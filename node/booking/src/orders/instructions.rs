@@ -2,7 +2,8 @@
 //! gets the same instructions as the one before.
 
 use super::exchange::ExchangeState;
-use super::order::{CancellationState, LegProgress, Order, OrderStatus, PaymentState, RefundState};
+use super::order::{CancellationState, LegProgress, Order, OrderStatus, PaymentState};
+use super::refund::RefundState;
 
 /// A step at a payment provider, a leg or a voucher. Each can be repeated. The number is the index of the payment, leg,
 /// cancellation, refund or debit in the [`Order`].

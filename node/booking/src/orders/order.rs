@@ -5,8 +5,9 @@
 //! applied only if it still moves the order forward, and is ignored otherwise.
 
 use super::debit::{Credit, Debit, DebitKind};
-use super::event::{Event, RefundAnswer};
+use super::event::Event;
 use super::exchange::{Exchange, ExchangeState};
+use super::refund::{Refund, RefundPurpose};
 use crate::codec::wire::Wire;
 use crate::mutant::mutant;
 
@@ -64,7 +65,8 @@ pub struct Payment {
     pub amount: i64,
     /// The newest state that the provider reported.
     pub state: PaymentState,
-    /// Whether the provider refused the capture for good. The payment is then voided.
+    /// Whether the provider refused the capture for good, or the buyer has removed a voucher since the payment began.
+    /// The payment is then voided.
     pub declined: bool,
     /// Index of the exchange whose difference in price it pays; `None` if it pays for the order itself.
     pub exchange: Option<u16>,
@@ -103,57 +105,6 @@ impl PaymentState {
     pub const fn is_paid(self) -> bool {
         matches!(self, Self::Authorised | Self::Captured)
     }
-}
-
-/// A refund of a captured payment, whole or in part.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
-pub struct Refund {
-    /// Index of the payment.
-    pub payment: u16,
-    /// Amount in minor units.
-    pub amount: i64,
-    /// What it is for. An order has one refund for each purpose and payment.
-    pub purpose: RefundPurpose,
-    /// Number of the current round, which is part of the idempotency key that the provider gets. A new round begins
-    /// only after an answer that the provider would repeat for every request with the same key, such as a stored error.
-    /// After any other failure the key stays the same: a request that is still under way could otherwise refund the
-    /// same amount twice.
-    pub round: u16,
-    /// The newest state that the provider reported.
-    pub state: RefundState,
-}
-
-/// What a refund is for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
-pub enum RefundPurpose {
-    /// The payment with this index bought nothing: the order was aborted, or another payment paid for it.
-    #[wire(0)]
-    Unused(u16),
-    /// The cancellation with this index.
-    #[wire(1)]
-    Cancellation(u16),
-    /// The exchange with this index: the new places cost less.
-    #[wire(2)]
-    Exchange(u16),
-}
-
-/// State of a refund. The numbers are stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
-#[repr(u8)]
-pub enum RefundState {
-    /// No request was sent to the provider yet, or the provider has not answered.
-    #[wire(since = V3)]
-    Requested = 0,
-    /// The provider has accepted it, and the money is under way.
-    #[wire(since = V3)]
-    Pending = 1,
-    /// The buyer has the money.
-    #[wire(since = V3)]
-    Succeeded = 2,
-    /// The provider could not deliver the money. This may happen weeks after it succeeded. Staff have to pay it out in
-    /// another way.
-    #[wire(since = V3)]
-    Failed = 3,
 }
 
 /// A cancellation of a leg, or of some of its lines.
@@ -266,6 +217,12 @@ impl Order {
 
     /// Applies an event. An event that is too late, or is reported again, changes nothing.
     pub fn apply(&mut self, event: Event) {
+        self.apply_reserving(event, 0);
+    }
+
+    /// Like [`Order::apply`]. `reserved` is the price of the gift cards that the order has sold. Refunds leave that much
+    /// with the other payments, as long as gift cards that have paid can take them.
+    pub fn apply_reserving(&mut self, event: Event, reserved: i64) {
         match event {
             Event::LegHeld { leg, total } => self.leg_held(leg, total),
             Event::PaymentRequested { amount } => self.payment_requested(amount),
@@ -303,9 +260,11 @@ impl Order {
             }
             Event::CancellationRequested { leg, lines, by_staff } => self.cancellation_requested(leg, lines, by_staff),
             Event::ExchangeRequested { leg } => self.exchange_requested(leg),
-            Event::ExchangeAnswered { exchange, paid, answer } => self.exchange_answered(exchange, paid, answer),
+            Event::ExchangeAnswered { exchange, paid, answer } => {
+                self.exchange_answered(exchange, paid, answer, reserved)
+            }
             Event::ExchangeExpired => self.give_up_exchange(),
-            Event::LegCancelled { cancellation, worth } => self.leg_cancelled(cancellation, worth),
+            Event::LegCancelled { cancellation, worth } => self.leg_cancelled(cancellation, worth, reserved),
             Event::CancellationRefused { cancellation } => {
                 if let Some(cancellation) = self.cancellations.get_mut(usize::from(cancellation))
                     && cancellation.state == CancellationState::Requested
@@ -313,7 +272,7 @@ impl Order {
                     cancellation.state = CancellationState::Void;
                 }
             }
-            Event::VenueCancelled { leg, number, worth } => self.venue_cancelled(leg, number, worth),
+            Event::VenueCancelled { leg, number, worth } => self.venue_cancelled(leg, number, worth, reserved),
             Event::DebitRequested { kind, wanted } => self.debit_requested(kind, wanted),
             Event::DebitTaken {
                 debit,
@@ -469,7 +428,7 @@ impl Order {
     }
 
     /// Only a confirmed leg has visits that its venue can cancel, so the money was captured, or the order was free.
-    fn venue_cancelled(&mut self, leg: u16, number: u16, worth: i64) {
+    fn venue_cancelled(&mut self, leg: u16, number: u16, worth: i64, reserved: i64) {
         let is_known = |known: &Cancellation| known.leg == leg && known.by_venue == Some(number);
         if usize::from(leg) >= self.legs.len() || self.cancellations.iter().any(is_known) {
             return;
@@ -483,10 +442,10 @@ impl Order {
             exchanges: self.exchanges_of(leg),
             state: CancellationState::Done,
         });
-        self.refund_cancellation(index, worth);
+        self.refund_cancellation(index, worth, reserved);
     }
 
-    fn leg_cancelled(&mut self, index: u16, worth: i64) {
+    fn leg_cancelled(&mut self, index: u16, worth: i64, reserved: i64) {
         let Some(cancellation) = self.cancellations.get_mut(usize::from(index)) else {
             return;
         };
@@ -494,12 +453,12 @@ impl Order {
             return;
         }
         cancellation.state = CancellationState::Done;
-        self.refund_cancellation(index, worth);
+        self.refund_cancellation(index, worth, reserved);
     }
 
     /// Refunds at most what is left of the leg's price. A leg that was restored from an older backup can cancel lines a
     /// second time, and their refund would be taken from the share of another leg.
-    fn refund_cancellation(&mut self, index: u16, worth: i64) {
+    fn refund_cancellation(&mut self, index: u16, worth: i64, reserved: i64) {
         let leg = self.cancellations[usize::from(index)].leg;
         // The leg may have dearer places already, if its answer to an exchange is still under way.
         let exchanges = self
@@ -507,69 +466,7 @@ impl Order {
             .iter()
             .filter(|known| known.leg == leg && known.state == ExchangeState::Unpaid);
         let left = self.remaining_price(leg) + exchanges.map(|known| known.due).sum::<i64>();
-        self.return_money(worth.min(left), RefundPurpose::Cancellation(index));
-    }
-
-    fn refund_answered(&mut self, index: u16, round: u16, answer: RefundAnswer) {
-        let Some(refund) = self.refunds.get_mut(usize::from(index)) else {
-            return;
-        };
-        match answer {
-            RefundAnswer::State(state) if state > refund.state => refund.state = state,
-            RefundAnswer::StoredError if refund.state == RefundState::Requested && refund.round == round => {
-                refund.round = refund.round.saturating_add(1);
-            }
-            _ => {}
-        }
-    }
-
-    /// Records the refund of an amount. If the buyer has also paid for exchanges, it goes back to several payments, the
-    /// newest first, and then to the debits. The payment for an exchange that is under way comes last, because it may not have bought anything
-    /// yet.
-    pub(super) fn return_money(&mut self, amount: i64, purpose: RefundPurpose) {
-        if amount <= 0 || self.returns().any(|(known, _)| known == purpose) {
-            return;
-        }
-        let paying = |state| {
-            let exchanges = self.exchanges.iter().rev().filter(move |known| known.state == state);
-            exchanges.filter_map(|exchange| exchange.paid_by)
-        };
-        let first = paying(ExchangeState::Done).chain(self.paid_by).collect();
-        let last = paying(ExchangeState::Unpaid).collect();
-        let mut left = self.refund_payments(first, amount, purpose);
-        left -= self.credit_money(left, |_| purpose);
-        self.refund_payments(last, left, purpose);
-    }
-
-    /// Refunds up to `amount` to the payments, one after the other, and returns what is left of it.
-    fn refund_payments(&mut self, payments: Vec<u16>, amount: i64, purpose: RefundPurpose) -> i64 {
-        let mut left = amount;
-        for payment in payments {
-            let part = left.min(self.not_refunded(payment));
-            self.add_refund(payment, part, purpose);
-            left -= part;
-        }
-        left
-    }
-
-    /// The part of a payment that was not refunded.
-    fn not_refunded(&self, payment: u16) -> i64 {
-        let refunds = self.refunds.iter().filter(|refund| refund.payment == payment);
-        let refunded: i64 = refunds.map(|refund| refund.amount).sum();
-        (self.payments[usize::from(payment)].amount - refunded).max(0)
-    }
-
-    fn add_refund(&mut self, payment: u16, amount: i64, purpose: RefundPurpose) {
-        let is_known = |refund: &Refund| (refund.purpose, refund.payment) == (purpose, payment);
-        if amount > 0 && !self.refunds.iter().any(is_known) {
-            self.refunds.push(Refund {
-                payment,
-                amount,
-                purpose,
-                round: 0,
-                state: RefundState::Requested,
-            });
-        }
+        self.return_money(worth.min(left), RefundPurpose::Cancellation(index), reserved);
     }
 
     /// Whether a payment does not pay for the order, now or later.

@@ -219,7 +219,8 @@ pub enum LegReplyView {
     /// The answer to `Pin`, `Finish` or `Return`.
     #[wire(0)]
     Reply(super::LegReply),
-    /// The lines of a cancellation were cancelled. They had cost this much, in minor units.
+    /// The lines of a cancellation were cancelled. They had cost this much, in minor units. The answer to
+    /// `CheckCancel` if they were cancelled before.
     #[wire(1)]
     Cancelled(i64),
     /// The answer to an exchange, with the number of lines that the leg has now.
@@ -228,7 +229,8 @@ pub enum LegReplyView {
     /// The venue refused a cancellation or an exchange for this reason.
     #[wire(3)]
     Refused(Box<Refusal>),
-    /// The answer to `Quote`: how much more the new places would cost, in minor units; negative if they cost less.
+    /// The answer to `Quote`: how much more the new places would cost, in minor units; negative if they cost less. The
+    /// answer to `CheckCancel`: what the lines have cost.
     #[wire(4)]
     Quoted(i64),
 }
@@ -322,6 +324,19 @@ impl OrderRecord {
     #[must_use]
     pub fn extended_until(&self, now: Timestamp) -> Timestamp {
         now.plus_minutes(i64::from(self.checkout_minutes))
+    }
+
+    /// What the venue owes the buyer: refunds that no counter has handed out, and those that the provider could not
+    /// deliver.
+    #[must_use]
+    pub fn owed(&self) -> i64 {
+        let at_counter = self.debits.iter().map(|source| match source {
+            DebitSource::Counter(counter) => counter.owed,
+            DebitSource::Voucher(_) => 0,
+        });
+        let refunds = self.state.refunds.iter().zip(&self.refunds);
+        let failed = refunds.filter(|(refund, record)| refund.state == RefundState::Failed && !record.is_settled);
+        failed.map(|(refund, _)| refund.amount).chain(at_counter).sum()
     }
 
     /// What a person has to decide about the order.

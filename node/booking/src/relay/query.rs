@@ -118,7 +118,8 @@ pub struct FeedEvent {
     /// The fields that all kinds have. For an event of an order, `booking` is the order's reference. For a reminder it
     /// is that of the booking at this venue, and `slot` is the first slot of the visit.
     pub view: EventView,
-    /// The order, for the kinds from [`EventKind::OrderConfirmed`] to [`EventKind::OrderReminder`].
+    /// The order, for the kinds from [`EventKind::OrderConfirmed`] to [`EventKind::OrderReminder`]. For the sale,
+    /// cancellation or exchange of a booking without an order: the booking and the amount.
     pub order: Option<OrderChange>,
     /// The subscription, for [`EventKind::SubscriptionDisabled`].
     pub subscription: Option<SubscriptionId>,
@@ -147,4 +148,9 @@ pub struct OrderChange {
     /// In minor units: the price of a confirmed order, the difference in price of an exchange, or the amount that a
     /// cancellation or refund returns. `None` for the other kinds.
     pub amount: Option<i64>,
+}
+
+impl OrderChange {
+    /// The index of a refund that went to gift cards, or that staff have paid.
+    pub const WITHOUT_PROVIDER: u16 = u16::MAX;
 }

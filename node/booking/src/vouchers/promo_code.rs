@@ -48,6 +48,20 @@ pub enum Discount {
     },
 }
 
+impl Discount {
+    /// The discount on each of these prices; see [`DiscountTerms::split`].
+    #[must_use]
+    pub fn split(&self, prices: &[i64], step: i64) -> Vec<i64> {
+        let price: i128 = prices.iter().map(|price| i128::from(*price)).sum();
+        let discount = match self {
+            Self::Share(basis_points) => (price * i128::from(*basis_points) + 5_000) / 10_000,
+            Self::Amount { amount, .. } => i128::from(*amount),
+        };
+        let discount = i64::try_from(discount.clamp(0, price)).unwrap_or(0);
+        money::take_off(money::round_to(discount, step), prices, step)
+    }
+}
+
 /// What a code takes off which lines. The terms of a code never change. They apply to places only, not to goods.
 #[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct DiscountTerms {
@@ -76,18 +90,13 @@ impl DiscountTerms {
     }
 
     /// The discount on each line, given its venue, slot and total. A share is rounded once for the order, half up, and
-    /// the discount is split by largest remainder.
+    /// the discount is split by largest remainder. All amounts are multiples of `step`, as far as the prices are.
     #[must_use]
-    pub fn split<'a>(&self, lines: impl Iterator<Item = (VenueNo, &'a SlotRef, i64)>) -> Vec<i64> {
+    pub fn split<'a>(&self, lines: impl Iterator<Item = (VenueNo, &'a SlotRef, i64)>, step: i64) -> Vec<i64> {
         let weights: Vec<i64> = lines
             .map(|(venue, slot, total)| if self.covers(venue, slot) { total.max(0) } else { 0 })
             .collect();
-        let price: i128 = weights.iter().map(|weight| i128::from(*weight)).sum();
-        let discount = match self.discount {
-            Discount::Share(basis_points) => (price * i128::from(basis_points) + 5_000) / 10_000,
-            Discount::Amount { amount, .. } => i128::from(amount),
-        };
-        money::split(i64::try_from(discount.clamp(0, price)).unwrap_or(0), &weights)
+        self.discount.split(&weights, step)
     }
 }
 
@@ -191,7 +200,7 @@ mod tests {
             let fixed = Discount::Amount { amount, currency: "EUR".into() };
             let share = (price * i64::from(basis_points) + 5_000) / 10_000;
             for (discount, expected) in [(Discount::Share(basis_points), share), (fixed, amount.min(price))] {
-                let parts = terms(discount).split(totals.iter().map(|total| (VenueNo(1), &slot, *total)));
+                let parts = terms(discount).split(totals.iter().map(|total| (VenueNo(1), &slot, *total)), 1);
                 prop_assert_eq!(parts.iter().sum::<i64>(), expected);
                 prop_assert!(parts.iter().zip(&totals).all(|(part, total)| (0..=*total).contains(part)));
             }

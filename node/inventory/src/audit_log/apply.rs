@@ -12,6 +12,7 @@ use crate::bookings::RecordId;
 use crate::keys::Key;
 use crate::machine::Transaction;
 use crate::orders::about_order;
+use crate::owed::about_owed;
 use crate::relay::about_relay;
 use crate::rows::RowsError;
 use crate::vouchers::about_voucher;
@@ -156,5 +157,7 @@ fn about(slug: &str, command: &Command, outcome: &Outcome) -> String {
         }
         Operation::OpenDrawer { drawer, float } => format!("{drawer} float {float}"),
         Operation::CloseDrawer { drawer, counted } => format!("{drawer} counted {counted}"),
+        Operation::MoveCash { drawer, amount, note } => format!("{drawer} {amount:+} {note}").trim_end().to_owned(),
+        Operation::Owed(owed) => about_owed(slug, owed, outcome),
     }
 }

@@ -11,7 +11,7 @@ use rotunda_booking::time::Timestamp;
 use super::expire::expire_hold;
 use super::line_visit::slot_of;
 use super::rows::{Booking, Line, RecordId};
-use super::settle::settle;
+use super::settle::{Counter, settle};
 use super::tickets::{must_not_be_admitted, void_tickets};
 use super::{find_booking, must_be_held, store_booking};
 use crate::catalogue::Catalogue;
@@ -29,11 +29,18 @@ pub(crate) fn cancel(
 ) -> Result<Outcome, CommandError> {
     let venue = command.venue;
     let (id, mut booking) = find_booking(transaction, venue, booking)?;
-    let by_staff = command.actor.as_ref().is_some_and(|actor| actor.role.is_staff());
-    let by_staff = by_staff && transaction.rules >= Rules::V2;
+    let has_staff = command.is_by_staff();
+    let by_staff = has_staff && transaction.rules >= Rules::V2;
     must_be_cancellable(transaction, id, &booking, lines, by_staff)?;
     let selected = |line: u16| lines.is_empty() || lines.contains(&line);
-    cancel_lines(transaction, id, &mut booking, Reason::Reversal, payment, selected)?;
+    cancel_lines(
+        transaction,
+        id,
+        &mut booking,
+        Reason::Reversal,
+        Counter { payment, has_staff },
+        selected,
+    )?;
     store_booking(transaction, id, booking)
 }
 
@@ -184,14 +191,14 @@ pub(crate) fn cancel_lines(
     id: RecordId,
     booking: &mut Booking,
     reason: Reason,
-    payment: Option<&Payment>,
+    counter: Counter<'_>,
     selected: impl Fn(u16) -> bool,
 ) -> Result<(), CommandError> {
     let catalogue = transaction.known_catalogue(id.venue)?;
     let reversed = SaleItem::of(booking, &catalogue, &selected);
     let due: i64 = -reversed.iter().map(|item| item.total).sum::<i64>();
     // `settle` comes first, because it may refuse, and a refused command must change nothing.
-    let settled = settle(transaction, id.venue, booking, due, payment)?;
+    let settled = settle(transaction, id, booking, due, counter)?;
     void_tickets(transaction, id, booking, |ticket| selected(ticket.position))?;
     for (_, line) in booking.remaining_lines().filter(|(line, _)| selected(*line)) {
         transaction.move_places(&catalogue, slot_of(id.venue, line), line.places(), PlaceMove::Cancel)?;
@@ -221,7 +228,7 @@ pub(crate) fn cancel_lines(
         // These lines stay unmarked: a marked line was cancelled individually, before the rest of the booking.
         booking.status = BookingStatus::Cancelled;
         booking.ended_at = Some(transaction.now);
-        outbox::emit_booking_event(transaction, id, Event::Cancelled);
+        outbox::emit_sale_event(transaction, id, booking, Event::Cancelled, -due);
     } else {
         for (number, line) in (0..).zip(&mut booking.lines) {
             line.cancelled |= selected(number);
@@ -229,7 +236,7 @@ pub(crate) fn cancel_lines(
         for (number, good) in booking.goods_mut() {
             good.cancelled |= selected(number);
         }
-        outbox::emit_booking_event(transaction, id, Event::PartCancelled);
+        outbox::emit_sale_event(transaction, id, booking, Event::PartCancelled, -due);
     }
     Ok(())
 }
@@ -276,7 +283,7 @@ pub(crate) fn cancel_by_venue(
             }
             let cancelled = booking.remaining_lines().filter(|(line, _)| selected(*line));
             let refund = cancelled.fold(0_i64, |sum, (_, line)| sum.saturating_add(line.total));
-            cancel_lines(transaction, id, &mut booking, reason, None, selected)?;
+            cancel_lines(transaction, id, &mut booking, reason, Counter::NONE, selected)?;
             if booking.order.is_some() {
                 orders::cancelled_by_venue(transaction, id, booking, refund)?;
             } else {

@@ -1,7 +1,7 @@
 //! Confirm: sells the held places, issues the tickets and posts the sale to the journal. A hold can be confirmed after
 //! its deadline as long as no `Expire` has ended it: the order in the log decides.
 
-use rotunda_booking::command::{Channel, Payment, Rules};
+use rotunda_booking::command::{Channel, Command, Payment, Rules};
 use rotunda_booking::ids::{BookingId, VenueNo};
 use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::outcome::{BookingStatus, LineProblem, Outcome, Refusal, RefusalCode};
@@ -17,11 +17,12 @@ use crate::{drawers, goods};
 
 pub(crate) fn confirm(
     transaction: &mut Transaction<'_>,
-    venue: VenueNo,
+    command: &Command,
     booking: BookingId,
     nonce: u64,
     payment: Option<&Payment>,
 ) -> Result<Outcome, CommandError> {
+    let venue = command.venue;
     let (id, mut booking) = find_booking(transaction, venue, booking)?;
     // `mutant!`: a deliberate bug that only the simulator activates, to check that its tests find it.
     if !(mutant!(ConfirmAfterExpiry) && booking.status == BookingStatus::Expired) {
@@ -32,7 +33,7 @@ pub(crate) fn confirm(
     }
     if transaction.rules >= Rules::V3
         && payment.is_none()
-        && is_public(booking.channel)
+        && (is_public(booking.channel) || transaction.rules >= Rules::V4 && !command.is_by_staff())
         && booking.total() != 0
         && requires_payment(transaction, venue)?
     {
@@ -42,21 +43,37 @@ pub(crate) fn confirm(
     let money = match payment {
         None => {
             goods::must_have_no_gift_card(&booking)?;
-            Account::Takings
+            (Account::Takings, Settlement::NOTHING)
         }
-        Some(Payment::Card) => Account::Card,
-        Some(Payment::Cash { drawer }) => {
-            let amount = booking.total();
-            drawers::take(transaction, venue, drawer, amount)?;
-            if transaction.rules >= Rules::V2 {
-                let drawer = drawer.clone();
-                booking.cash = Some(Box::new(Cash { drawer, amount }));
-            }
-            Account::Cash
-        }
+        Some(payment) => take_payment(transaction, id, &mut booking, payment)?,
     };
     sell(transaction, id, &mut booking, nonce, money)?;
     store_booking(transaction, id, booking)
+}
+
+/// Returns the account that gets the total, and the part that moves on from there to the card's.
+fn take_payment(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    booking: &mut Booking,
+    payment: &Payment,
+) -> Result<(Account, Settlement), CommandError> {
+    let (Some((drawer, amount)), card) = drawers::parts(payment, booking.total())? else {
+        if transaction.rules >= Rules::V4 && !booking.goods().is_empty() {
+            booking.cash = Some(Box::default());
+        }
+        return Ok((Account::Card, Settlement::NOTHING));
+    };
+    drawers::take(transaction, id, booking.channel, drawer, amount)?;
+    if transaction.rules >= Rules::V2 {
+        let drawer = drawer.to_owned();
+        booking.cash = Some(Box::new(Cash { drawer, amount }));
+    }
+    let by_card = Settlement {
+        account: Account::Card,
+        amount: card,
+    };
+    Ok((Account::Cash, by_card))
 }
 
 /// Confirms a booking that is paid by a bill. The amount stays owed. Only staff can sell gift cards in this way.
@@ -73,18 +90,24 @@ pub(crate) fn sell_on_account(
     if !by_staff {
         goods::must_have_no_gift_card(&booking)?;
     }
-    sell(transaction, id, &mut booking, nonce, Account::Takings)?;
+    sell(
+        transaction,
+        id,
+        &mut booking,
+        nonce,
+        (Account::Takings, Settlement::NOTHING),
+    )?;
     store_booking(transaction, id, booking)
 }
 
 /// Sells the held places and the goods of a booking, issues its tickets and gift cards, and posts the sale to the
-/// account `money`. The caller stores the booking.
+/// account `money`, from which `settled` moves on. The caller stores the booking.
 pub(crate) fn sell(
     transaction: &mut Transaction<'_>,
     id: RecordId,
     booking: &mut Booking,
     nonce: u64,
-    money: Account,
+    (money, settled): (Account, Settlement),
 ) -> Result<(), CommandError> {
     let catalogue = transaction.known_catalogue(id.venue)?;
     goods::issue_gift_cards(transaction, id, booking, nonce)?;
@@ -98,12 +121,12 @@ pub(crate) fn sell(
         booking: id.seq,
         channel: booking.channel,
         money,
-        settled: Settlement::NOTHING,
+        settled,
         reversed: &[],
         sold: &SaleItem::of(booking, &catalogue, |_| true),
     };
     ledger::post(transaction, id.venue, &posted)?;
-    outbox::emit_booking_event(transaction, id, Event::Confirmed);
+    outbox::emit_sale_event(transaction, id, booking, Event::Confirmed, booking.total());
     Ok(())
 }
 

@@ -6,7 +6,7 @@
 
 use rotunda_booking::catalogue::bounds::MAX_HOLD_MINUTES;
 use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition};
-use rotunda_booking::command::{Channel, Command, HoldExtras, HoldRequest, LineRequest};
+use rotunda_booking::command::{Channel, Command, HoldExtras, HoldRequest, LineRequest, Rules};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::money;
 use rotunda_booking::outcome::{BookingStatus, LineProblem, Refusal, RefusalCode};
@@ -93,7 +93,7 @@ fn hold_from_catalogue(
     let selection = Selection::of_hold(transaction, catalogue, venue, request, extras)?;
     selection.check_pools(transaction, catalogue.definition.building_capacity)?;
     let lines_sold = selection.price(catalogue)?;
-    let sale = sale_details(catalogue, request, extras, &lines_sold)?;
+    let sale = sale_details(catalogue, request, extras, &lines_sold, transaction.rules)?;
     if let Some(max_total) = extras.and_then(|extras| extras.max_total) {
         check_total(catalogue, &lines_sold, sale.as_deref(), max_total)?;
     }
@@ -148,7 +148,7 @@ pub(crate) fn hold_leg(
             total.ok_or_else(|| Refusal::new(RefusalCode::TooLarge, "the total is beyond what can be counted"))?;
         line.tax = money::contained_tax(line.total, catalogue.tax_rate(line.product));
     }
-    let sale = sale_details(&catalogue, request, extras, &lines)?;
+    let sale = sale_details(&catalogue, request, extras, &lines, transaction.rules)?;
     for demand in &selection.demands {
         transaction.move_places(&catalogue, demand.id, demand.places, PlaceMove::Hold)?;
     }
@@ -171,6 +171,7 @@ fn sale_details(
     request: &HoldRequest,
     extras: Option<&HoldExtras>,
     lines: &[Line],
+    rules: Rules,
 ) -> Result<Option<Box<SaleDetails>>, Refusal> {
     let extras = extras.filter(|extras| !extras.goods.is_empty());
     if extras.is_none() && catalogue.definition.seller.is_none() {
@@ -181,7 +182,7 @@ fn sale_details(
         ..SaleDetails::default()
     };
     if let Some(extras) = extras {
-        sale.goods = goods::price(catalogue, extras, request.channel)?;
+        sale.goods = goods::price(catalogue, extras, request.channel, rules)?;
         sale.offset_minutes = extras.offset_minutes;
         let totals = lines.iter().map(|line| line.total);
         let mut totals = totals.chain(sale.goods.iter().map(|good| good.total));
@@ -270,6 +271,7 @@ pub(super) struct Selection<'a> {
     pub(crate) demands: SmallVec<[SlotDemand<'a>; 2]>,
     /// The time for which price rules are evaluated.
     now: Timestamp,
+    rules: Rules,
 }
 
 impl<'a> Selection<'a> {
@@ -286,6 +288,7 @@ impl<'a> Selection<'a> {
                 lines: SmallVec::new(),
                 demands: SmallVec::new(),
                 now: transaction.now,
+                rules: transaction.rules,
             });
         }
         Self::of(transaction, catalogue, venue, &request.lines, request.channel)
@@ -306,8 +309,13 @@ impl<'a> Selection<'a> {
         check_accompanied(&lines)?;
         check_claims(&lines)?;
         check_sale_open(&lines, &demands, channel, transaction.now)?;
-        let now = transaction.now;
-        Ok(Self { lines, demands, now })
+        let (now, rules) = (transaction.now, transaction.rules);
+        Ok(Self {
+            lines,
+            demands,
+            now,
+            rules,
+        })
     }
 
     /// Checks that every pool has enough free places for the whole request.
@@ -317,7 +325,7 @@ impl<'a> Selection<'a> {
 
     /// Returns the lines with their prices, in order of the request.
     pub(crate) fn price(&self, catalogue: &Catalogue) -> Result<Lines, Refusal> {
-        price(catalogue, &self.lines, &self.demands, self.now)
+        price(catalogue, &self.lines, &self.demands, self.now, self.rules)
     }
 }
 
@@ -587,6 +595,7 @@ fn price(
     lines: &[ResolvedLine<'_>],
     demands: &[SlotDemand<'_>],
     now: Timestamp,
+    rules: Rules,
 ) -> Result<Lines, Refusal> {
     let too_large = || Refusal::new(RefusalCode::TooLarge, "the total is beyond what can be counted");
     let mut sum = 0i64;
@@ -604,7 +613,11 @@ fn price(
             confirmed: slot.map_or(0, |slot| slot.confirmed),
             now,
         };
-        let unit_price = pricing::unit_price(line.product, line.unit, &sale);
+        let step = match line.product.pricing.rules[..] {
+            [] => 1,
+            _ => catalogue.payable(rules).step,
+        };
+        let unit_price = pricing::unit_price(line.product, line.unit, &sale, step);
         let total = money::line_total(unit_price, line.request.quantity).ok_or_else(too_large)?;
         sum = sum.checked_add(total).ok_or_else(too_large)?;
         sold.push(Line {

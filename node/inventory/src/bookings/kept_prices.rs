@@ -1,7 +1,9 @@
-//! Prices in an exchange, for products with price rules: a ticket whose slot and type stay the same keeps the price at
+//! Prices in an exchange: a ticket whose slot and type stay the same keeps the price at
 //! which it was sold. Otherwise a family that adds a child would lose its early-bird price, and an exchange for the
 //! same places would refund a price that has fallen since. All other tickets cost what availability shows.
+//! Before version 4 of the rules, this holds only for products with price rules.
 
+use rotunda_booking::command::Rules;
 use rotunda_booking::money;
 use rotunda_booking::outcome::{Refusal, RefusalCode};
 use rotunda_booking::time::Timestamp;
@@ -10,15 +12,15 @@ use super::hold::MAX_LINES;
 use super::rows::{Booking, Line, Lines};
 use crate::catalogue::Catalogue;
 
-/// The lines of a booking whose product has price rules, each with the product's tax rate.
+/// The lines of a booking that keep their prices, each with the product's tax rate.
 pub(super) struct KeptPrices(Vec<(Line, u32)>);
 
 impl KeptPrices {
-    pub(crate) fn of(catalogue: &Catalogue, booking: &Booking) -> Self {
+    pub(crate) fn of(catalogue: &Catalogue, booking: &Booking, rules: Rules) -> Self {
         let definition = &catalogue.definition;
         let with_rate = |line: &Line| {
             let product = catalogue.product_of(line.product)?;
-            (!product.pricing.rules.is_empty()).then(|| (*line, product.tax_rate(definition)))
+            (rules >= Rules::V4 || !product.pricing.rules.is_empty()).then(|| (*line, product.tax_rate(definition)))
         };
         Self(
             booking

@@ -3,12 +3,13 @@
 //! about to become free. Visitors whose slot and ticket type stay the same keep their tickets. The booking's
 //! goods stay as they are.
 
+mod discounts;
+
 use rotunda_booking::command::{Command, LineRequest, Payment, Rules};
+use rotunda_booking::goods;
 use rotunda_booking::ids::{BookingId, VenueNo};
 use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
-use rotunda_booking::time::Timestamp;
-use rotunda_booking::{goods, money};
 
 use super::cancel::{must_be_confirmed, must_not_have_begun};
 use super::confirm::{is_public, requires_payment};
@@ -16,7 +17,7 @@ use super::hold::{self, Selection};
 use super::kept_prices::KeptPrices;
 use super::line_visit::slot_of;
 use super::rows::{Booking, Line, Lines, PastIssue, RecordId};
-use super::settle::settle;
+use super::settle::{Counter, settle};
 use super::tickets::{must_not_be_admitted, void_tickets};
 use super::{find_booking, views};
 use crate::catalogue::Catalogue;
@@ -47,10 +48,10 @@ pub(crate) fn rebook(
     // If the venue requires payment, an exchange for more expensive places needs a payment at a counter, unless staff
     // exchange a booking that staff made. Otherwise a buyer could confirm a free ticket and exchange it for an
     // expensive one without paying.
-    let is_by_staff = command.actor.as_ref().is_some_and(|actor| actor.role.is_staff());
+    let has_staff = command.is_by_staff();
     if transaction.rules >= Rules::V3
         && payment.is_none()
-        && (is_public(booking.channel) || !is_by_staff)
+        && (is_public(booking.channel) || !has_staff)
         && difference > 0
         && requires_payment(transaction, venue)?
     {
@@ -58,7 +59,13 @@ pub(crate) fn rebook(
                       exchange at the counter, or cancel and place an order";
         return Err(Refusal::new(RefusalCode::PaymentRequired, detail).into());
     }
-    let settled = settle(transaction, venue, &mut booking, difference, payment)?;
+    let settled = settle(
+        transaction,
+        id,
+        &mut booking,
+        difference,
+        Counter { payment, has_staff },
+    )?;
 
     let money = (Account::Takings, settled);
     places.replace_lines(transaction, &catalogue, id, &mut booking, nonce, money)?;
@@ -114,7 +121,7 @@ impl<'a> NewPlaces<'a> {
             returned: &returned,
         };
         selection.check_pools(&mut pools, catalogue.definition.building_capacity)?;
-        let kept_prices = KeptPrices::of(catalogue, booking);
+        let kept_prices = KeptPrices::of(catalogue, booking, transaction.rules);
         let lines = kept_prices.apply(present?)?;
         must_differ(booking, &lines)?;
         Ok(Self {
@@ -165,41 +172,6 @@ impl<'a> NewPlaces<'a> {
         self.lines = lines;
     }
 
-    /// Passes the discount of each old ticket to a new one of the same product and type, if its slot begins at one of
-    /// `starts`. Further tickets get no discount.
-    pub(crate) fn keep_discounts(
-        &mut self,
-        catalogue: &Catalogue,
-        booking: &Booking,
-        starts: &[Timestamp],
-    ) -> Result<(), Refusal> {
-        // For each old line: the tickets that were not passed on yet, and their discount.
-        let undiscounted = |line: &Line| line.unit_price.saturating_mul(i64::from(line.quantity));
-        let old = booking.remaining_lines().map(|(_, line)| line);
-        let mut old: Vec<_> = old
-            .map(|line| (line, line.quantity, undiscounted(line) - line.total))
-            .filter(|(.., discount)| *discount > 0)
-            .collect();
-        if old.is_empty() {
-            return Ok(());
-        }
-        for (index, line) in self.lines.iter_mut().enumerate() {
-            let mut wanted = if starts.contains(&line.start) { line.quantity } else { 0 };
-            line.total = undiscounted(line);
-            for (known, tickets, discount) in &mut old {
-                let passed = wanted.min(*tickets);
-                if passed > 0 && (known.product, known.unit) == (line.product, line.unit) {
-                    let part = money::split(*discount, &[i64::from(passed), i64::from(*tickets - passed)])[0];
-                    (wanted, *tickets, *discount) = (wanted - passed, *tickets - passed, *discount - part);
-                    line.total = (line.total - part).max(0);
-                }
-            }
-            let rate = self.tax_rates.get(index).copied();
-            line.tax = money::contained_tax(line.total, rate.unwrap_or_else(|| catalogue.tax_rate(line.product)));
-        }
-        must_differ(booking, &self.lines)
-    }
-
     /// How much more than the old places the new ones cost, in minor units.
     pub(crate) fn difference(&self, booking: &Booking) -> i64 {
         self.lines.iter().map(|line| line.total).sum::<i64>() - booking.lines_total()
@@ -216,7 +188,7 @@ impl<'a> NewPlaces<'a> {
         nonce: u64,
         (money, settled): (Account, Settlement),
     ) -> Result<(), CommandError> {
-        let venue = id.venue;
+        let (venue, difference) = (id.venue, self.difference(booking));
         let kept = if transaction.rules >= Rules::V2 {
             booking.issue().kept_for(&self.lines)
         } else {
@@ -259,7 +231,7 @@ impl<'a> NewPlaces<'a> {
             sold: &SaleItem::of(booking, catalogue, is_slot_line),
         };
         ledger::post(transaction, venue, &posted)?;
-        outbox::emit_booking_event(transaction, id, Event::Rebooked);
+        outbox::emit_sale_event(transaction, id, booking, Event::Rebooked, difference);
         Ok(())
     }
 }

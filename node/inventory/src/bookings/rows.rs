@@ -71,7 +71,8 @@ pub(crate) struct Booking {
     pub(crate) past: Vec<PastIssue>,
     /// Tickets that were issued earlier and that the latest rebooking kept.
     pub(crate) kept: Vec<KeptTickets>,
-    /// Cash payment, if the booking was paid in cash.
+    /// Cash payment, if the booking was paid in cash. Goods that were paid by card leave one of nothing, without a
+    /// drawer, which shows that a counter has handed them over.
     pub(crate) cash: Option<Box<Cash>>,
     /// The order that the booking belongs to, if any.
     pub(crate) order: Option<Box<OrderLink>>,
@@ -80,7 +81,7 @@ pub(crate) struct Booking {
 }
 
 /// A cash payment for a booking.
-#[derive(Clone, Debug, PartialEq, Eq, Wire)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct Cash {
     /// Id of the drawer that received it.
     pub(crate) drawer: String,

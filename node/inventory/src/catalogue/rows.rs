@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use rotunda_booking::catalogue::{ProductDefinition, VenueDefinition};
 use rotunda_booking::codec::wire::Wire;
+use rotunda_booking::command::Rules;
 use rotunda_booking::goods;
 use rotunda_booking::ids::VenueNo;
+use rotunda_booking::money::Payable;
 
 use crate::keys::Key;
 use crate::rows::{ReadRows, RowsError};
@@ -66,6 +68,15 @@ pub(crate) struct Catalogue {
 }
 
 impl Catalogue {
+    /// The amounts of the venue's currency that can be paid. Rules before version 4 take every amount.
+    pub(crate) fn payable(&self, rules: Rules) -> Payable {
+        if rules >= Rules::V4 {
+            return Payable::of(&self.row.currency);
+        }
+        let (minimum, step, coin) = (1, 1, 1);
+        Payable { minimum, step, coin }
+    }
+
     /// Combines the rows, and assigns numbers to new names. `None` if there are more names than numbers.
     pub(crate) fn new(mut row: VenueRow, definition: VenueDefinition) -> Option<Self> {
         // A map, because a large museum has thousands of names and this runs whenever its catalogue is read.

@@ -1,18 +1,20 @@
 //! Cash drawers of counters: opened with a float (the cash for change), filled by sales, and closed with a count. The
 //! difference between the count and the expected cash is posted to the ledger. Refunds also come out of a drawer (see
-//! `bookings::settle`), so a correctly counted drawer has no difference.
+//! `payments`), so a correctly counted drawer has no difference.
 
+use rotunda_booking::command::Channel;
 use rotunda_booking::ids::{VenueNo, is_slug};
+use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
 
 use super::rows::{Drawer, DrawerId};
 use super::views;
-use crate::ledger;
+use crate::ledger::{self, Transfer};
 use crate::machine::{CommandError, Transaction};
 
 /// Maximum cash in a drawer, in minor units: more than any drawer holds, and low enough that sums never overflow an
 /// `i64`.
-const MAX_CASH: i64 = 1_000_000_000_000_000;
+pub(super) const MAX_CASH: i64 = 1_000_000_000_000_000;
 
 pub(crate) fn open(
     transaction: &mut Transaction<'_>,
@@ -36,6 +38,7 @@ pub(crate) fn open(
         float,
         sales: 0,
         given_back: 0,
+        moved: 0,
         bookings: 0,
         counted: None,
     };
@@ -62,50 +65,39 @@ pub(crate) fn close(
     Ok(Outcome::Drawer(view))
 }
 
-/// Adds the payment for a booking to a drawer, or refuses.
-pub(crate) fn take(
-    transaction: &mut Transaction<'_>,
-    venue: VenueNo,
-    drawer: &str,
-    amount: i64,
-) -> Result<(), CommandError> {
-    let id = DrawerId::of(venue, drawer);
-    let mut row = find_open(transaction, id, drawer)?;
-    row.sales = row.sales.saturating_add(amount);
-    if row.sales > MAX_CASH {
-        return Err(Refusal::new(RefusalCode::TooLarge, "no drawer holds so much; close it").into());
-    }
-    row.bookings += 1;
-    *transaction.row_mut::<Drawer>(id)? = Some(row);
-    Ok(())
-}
-
-/// Adds a further payment to a drawer, or (with a negative amount) takes a refund out of it. A refusal changes nothing.
+/// Puts cash into a drawer, or (with a negative amount) takes some out to the safe.
 pub(crate) fn move_cash(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
     drawer: &str,
     amount: i64,
-) -> Result<(), CommandError> {
+) -> Result<Outcome, CommandError> {
+    let currency = transaction.known_catalogue(venue)?.row.currency.clone();
+    check(drawer, amount.saturating_abs())?;
     let id = DrawerId::of(venue, drawer);
     let mut row = find_open(transaction, id, drawer)?;
-    if amount < 0 {
-        row.given_back = row.given_back.saturating_sub(amount);
-    } else {
-        row.sales = row.sales.saturating_add(amount);
-    }
-    if row.sales > MAX_CASH {
-        return Err(Refusal::new(RefusalCode::TooLarge, "no drawer holds so much; close it").into());
-    }
-    if row.expected() < 0 {
-        let detail = "the drawer has less than is to be given back; name another one";
+    let expected = row.expected();
+    if !(0..=MAX_CASH).contains(&(expected + amount)) {
+        let detail =
+            format!("the drawer should have {expected} minor units, so it cannot move so much; correct the amount");
         return Err(Refusal::new(RefusalCode::QuantityOutOfRange, detail).into());
     }
+    row.moved += amount;
+    let moved = Transfer {
+        reason: Reason::CashMoved,
+        booking: 0,
+        channel: Channel::Counter,
+        to: Account::Cash,
+        from: Account::Safe,
+        amount,
+    };
+    ledger::post_transfer(transaction, venue, moved)?;
+    let view = views::drawer(&row, currency);
     *transaction.row_mut::<Drawer>(id)? = Some(row);
-    Ok(())
+    Ok(Outcome::Drawer(view))
 }
 
-fn find_open(transaction: &mut Transaction<'_>, id: DrawerId, drawer: &str) -> Result<Drawer, CommandError> {
+pub(super) fn find_open(transaction: &mut Transaction<'_>, id: DrawerId, drawer: &str) -> Result<Drawer, CommandError> {
     let found = transaction.row::<Drawer>(id)?;
     let open = found.filter(|found| found.closed_at.is_none() && found.name == drawer);
     open.cloned().ok_or_else(|| {

@@ -7,7 +7,7 @@ use rotunda_booking::ids::VenueNo;
 use rotunda_booking::time::Timestamp;
 
 use crate::keys::Key;
-use crate::values::{ROW_VERSION_2, Row, name_digest};
+use crate::values::{ROW_VERSION_2, ROW_VERSION_4, Row, name_digest};
 
 /// Id of a drawer's row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,6 +39,8 @@ pub(crate) struct Drawer {
     pub(crate) sales: i64,
     /// Cash refunded out of the drawer.
     pub(crate) given_back: i64,
+    /// Cash put in without a sale, less what was taken out.
+    pub(crate) moved: i64,
     /// Number of bookings paid into the drawer.
     pub(crate) bookings: u64,
     /// Cash counted at closing.
@@ -48,7 +50,7 @@ pub(crate) struct Drawer {
 impl Drawer {
     /// Cash that the drawer should contain.
     pub(crate) fn expected(&self) -> i64 {
-        self.float + self.sales - self.given_back
+        self.float + self.sales - self.given_back + self.moved
     }
 }
 
@@ -63,8 +65,11 @@ impl Wire for Drawer {
         writer.put(&self.sales);
         writer.put(&self.bookings);
         writer.put(&self.counted);
-        if self.row_version() == ROW_VERSION_2 {
+        if self.row_version() >= ROW_VERSION_2 {
             writer.put(&self.given_back);
+        }
+        if self.row_version() == ROW_VERSION_4 {
+            writer.put(&self.moved);
         }
     }
     fn read(reader: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -75,6 +80,7 @@ impl Wire for Drawer {
             float: reader.take()?,
             sales: reader.take()?,
             given_back: 0,
+            moved: 0,
             bookings: reader.take()?,
             counted: reader.take()?,
         };
@@ -83,11 +89,20 @@ impl Wire for Drawer {
                 given_back: reader.take()?,
                 ..drawer
             },
+            ROW_VERSION_4 => Self {
+                given_back: reader.take()?,
+                moved: reader.take()?,
+                ..drawer
+            },
             _ => drawer,
         })
     }
     fn row_version(&self) -> u8 {
-        if self.given_back == 0 { 1 } else { ROW_VERSION_2 }
+        match (self.given_back, self.moved) {
+            (0, 0) => 1,
+            (_, 0) => ROW_VERSION_2,
+            _ => ROW_VERSION_4,
+        }
     }
 }
 

@@ -14,6 +14,7 @@ pub(crate) fn drawer(drawer: &Drawer, currency: String) -> DrawerView {
         float: drawer.float,
         sales: drawer.sales,
         given_back: drawer.given_back,
+        moved: drawer.moved,
         bookings: drawer.bookings,
         counted: drawer.counted,
     }

@@ -2,7 +2,7 @@
 //! may cancel them. Goods have no stock, so a hold takes nothing and an expiry returns nothing.
 
 use rotunda_booking::catalogue::{GoodDefinition, GoodKind};
-use rotunda_booking::command::{Channel, HoldExtras};
+use rotunda_booking::command::{Channel, HoldExtras, Rules};
 use rotunda_booking::goods::{FIRST_LINE, GoodRequest, MAX_LINES};
 use rotunda_booking::money;
 use rotunda_booking::outcome::{LineProblem, Refusal, RefusalCode};
@@ -21,7 +21,12 @@ struct Resolved<'a> {
 
 /// Checks the requested goods, and returns them with their prices. A request for several gift cards becomes a line for
 /// each. A refusal names a good by [`FIRST_LINE`] plus its index in the request.
-pub(crate) fn price(catalogue: &Catalogue, extras: &HoldExtras, channel: Channel) -> Result<Vec<Good>, Refusal> {
+pub(crate) fn price(
+    catalogue: &Catalogue,
+    extras: &HoldExtras,
+    channel: Channel,
+    rules: Rules,
+) -> Result<Vec<Good>, Refusal> {
     if extras.goods.len() > MAX_LINES {
         return Err(too_many_lines());
     }
@@ -46,6 +51,16 @@ pub(crate) fn price(catalogue: &Catalogue, extras: &HoldExtras, channel: Channel
         RefusalCode::InvalidAmount,
         "the amount of a good is missing or not allowed; see the lines for the bounds",
         |line| wrong_amount(line, currency, is_foreign).map(|detail| (None, detail)),
+    )?;
+    let step = if is_public { catalogue.payable(rules).step } else { 1 };
+    refuse_if_any(
+        &requested,
+        RefusalCode::InvalidAmount,
+        "the amount of a good cannot be paid online; round it",
+        |line| {
+            let chosen = line.request.amount.filter(|_| line.good.price.is_none())?;
+            (chosen % step != 0).then(|| (None, format!("a multiple of {step} minor units of {currency}")))
+        },
     )?;
 
     let mut goods = Vec::with_capacity(requested.len());
@@ -177,8 +192,16 @@ pub(crate) fn issue_gift_cards(
     booking: &mut Booking,
     nonce: u64,
 ) -> Result<(), CommandError> {
+    let offset = booking.offset_minutes();
     for (line, good) in booking.goods_mut().filter(|(_, good)| good.kind == GoodKind::GiftCard) {
-        let code = gift_cards::sell(transaction, id, nonce, line, good.total, good.valid_months)?;
+        let code = gift_cards::sell(
+            transaction,
+            id,
+            nonce,
+            line,
+            good.total,
+            good.valid_months.map(|months| (months, offset)),
+        )?;
         good.gift_card = Some(code);
     }
     Ok(())
@@ -187,7 +210,7 @@ pub(crate) fn issue_gift_cards(
 /// Checks that the selected goods can be cancelled. Changes nothing.
 ///
 /// Staff can cancel goods at any time, because they see what is handed back. A buyer can cancel them only together with
-/// all remaining visits, and not if they were bought at a counter, which has handed them over. Nobody can cancel a gift
+/// all remaining visits, and not if they were bought or paid at a counter, which has handed them over. Nobody can cancel a gift
 /// card that has paid for something.
 pub(crate) fn must_be_cancellable(
     transaction: &mut Transaction<'_>,
@@ -198,7 +221,9 @@ pub(crate) fn must_be_cancellable(
     let goods = || booking.remaining_goods().filter(|(line, _)| selected(*line));
     let ends_a_visit =
         booking.remaining_lines().next().is_some() && booking.remaining_lines().all(|(line, _)| selected(line));
-    let is_allowed = by_staff || (ends_a_visit && booking.channel != Channel::Counter);
+    let was_at_counter =
+        booking.channel == Channel::Counter || transaction.rules >= Rules::V4 && booking.cash.is_some();
+    let is_allowed = by_staff || (ends_a_visit && !was_at_counter);
     if !is_allowed && goods().next().is_some() {
         let problems = goods().map(|(line, _)| LineProblem {
             line,

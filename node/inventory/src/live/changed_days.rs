@@ -41,7 +41,8 @@ impl Watcher {
                 | Event::Expired(seq)
                 | Event::Cancelled(seq)
                 | Event::Rebooked(seq)
-                | Event::PartCancelled(seq) => {
+                | Event::PartCancelled(seq)
+                | Event::Priced(seq, ..) => {
                     bookings.insert(seq);
                 }
                 // These events change no places.

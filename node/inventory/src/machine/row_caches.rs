@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::orders::OrderRecord;
+use rotunda_booking::owed::Owed;
 use rotunda_booking::relay::{MailTemplate, Progress, Subscription};
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_booking::vouchers::{DebitLine, GiftCard, PromoCode};
@@ -18,6 +19,7 @@ use crate::drawers::Drawer;
 use crate::invoices::{BookingDocuments, DocumentCounters, RecipientRow};
 use crate::keys::{self, Key, Table};
 use crate::orders::{ContactRow, TaskRow};
+use crate::owed::LinesRead;
 use crate::relay::{Deliveries, VisitId, VisitRow};
 use crate::rows::{Rows, RowsError};
 use crate::ticket_key::TicketKeys;
@@ -41,6 +43,8 @@ pub(crate) struct RowCaches {
     tours: Cache<Tour>,
     keys: Cache<TicketKeys>,
     drawers: Cache<Drawer>,
+    owed: Cache<Owed>,
+    owed_lines_read: Cache<LinesRead>,
     orders: Cache<OrderRecord>,
     contacts: Cache<ContactRow>,
     document_counters: Cache<DocumentCounters>,
@@ -98,6 +102,8 @@ cached_rows! {
     Tour tours KEPT;
     TicketKeys keys KEPT;
     Drawer drawers KEPT;
+    Owed owed KEPT;
+    LinesRead owed_lines_read KEPT;
     OrderRecord orders KEPT;
     ContactRow contacts KEPT;
     DocumentCounters document_counters KEPT;

@@ -18,24 +18,21 @@ pub(crate) fn apply(
     command: &Command,
     order: &OrderCommand,
 ) -> Result<Outcome, CommandError> {
-    let venue = command.venue;
+    let (venue, by_staff) = (command.venue, command.is_by_staff());
     match order {
         OrderCommand::Place(order) => home::place(transaction, venue, order),
         OrderCommand::HoldLeg(leg) => legs::hold(transaction, venue, leg),
         OrderCommand::Leg { booking, step } => legs::take_step(transaction, venue, *booking, step),
         OrderCommand::Report { order, nonce, report } => {
-            let by_staff = command.actor.as_ref().is_some_and(|actor| actor.role.is_staff());
             home::report(transaction, venue, *order, *nonce, report, by_staff)
         }
         OrderCommand::Claim { task, due } => tasks::claim(transaction, venue, *task, *due),
         OrderCommand::Wake { order, payment } => home::wake(transaction, venue, *order, *payment),
         OrderCommand::SellOnAccount { booking, nonce } => {
-            let by_staff = command.actor.as_ref().is_some_and(|actor| actor.role.is_staff());
             crate::bookings::confirm::sell_on_account(transaction, venue, *booking, *nonce, by_staff)
         }
         OrderCommand::SettleRefund { order, refund } => home::settle_refund(transaction, venue, *order, *refund),
         OrderCommand::Recipient { booking, change } => {
-            let by_staff = command.actor.as_ref().is_some_and(|actor| actor.role.is_staff());
             crate::invoices::change_recipient(transaction, venue, *booking, change, by_staff)
         }
         OrderCommand::Debit(request) => crate::vouchers::debits::apply(transaction, venue, request),

@@ -9,7 +9,7 @@ use rotunda_booking::outcome::{BookingStatus, Refusal, RefusalCode};
 
 use super::legs::{booking_of, give_back, link_of, store};
 use super::rows::LastExchange;
-use crate::bookings::{Booking, NewPlaces, Record, RecordId, cancel, cancel_lines};
+use crate::bookings::{Booking, Counter, NewPlaces, Record, RecordId, cancel, cancel_lines};
 use crate::ledger::Settlement;
 use crate::machine::{CommandError, Transaction};
 use crate::relay::reminders;
@@ -52,10 +52,7 @@ fn try_to_cancel(
     let is_exchanged = requested.number < link.first_cancellation;
     // A repeated cancellation returns the first result. But after the order's shard was restored from a backup, the
     // order can use the number of an earlier cancellation again, for other lines. These lines are still booked.
-    let is_left = booking.status == BookingStatus::Confirmed
-        && booking
-            .remaining_totals()
-            .any(|(line, _)| lines.is_empty() || lines.contains(&line));
+    let is_left = booking.status == BookingStatus::Confirmed && totals(&booking, lines).next().is_some();
     let known = link.cancelled.iter().rfind(|(known, _)| *known == requested.number);
     if let Some((_, worth)) = known.filter(|_| is_exchanged || !is_left) {
         return Ok(*worth);
@@ -70,16 +67,35 @@ fn try_to_cancel(
         let detail = "this cancellation was refused a moment ago; request it again with a new Idempotency-Key";
         return Err(Refusal::new(RefusalCode::OrderState, detail).into());
     }
-    let worth = booking
-        .remaining_totals()
-        .filter(|(line, _)| selected(*line))
-        .map(|(_, total)| total)
-        .sum();
-    cancel_lines(transaction, id, &mut booking, Reason::Reversal, None, selected)?;
+    let worth = totals(&booking, lines).sum();
+    cancel_lines(transaction, id, &mut booking, Reason::Reversal, Counter::NONE, selected)?;
     store(transaction, id, booking, |link| {
         link.cancelled.push((requested.number, worth))
     })?;
     Ok(worth)
+}
+
+/// Does the checks of a cancellation. Changes nothing.
+pub(super) fn check_cancel(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    lines: &[u16],
+    by_staff: bool,
+) -> Result<LegReplyView, CommandError> {
+    let booking = booking_of(transaction, id)?;
+    if booking.status == BookingStatus::Cancelled || totals(&booking, lines).next().is_none() {
+        return Ok(LegReplyView::Cancelled(0));
+    }
+    cancel::must_be_cancellable(transaction, id, &booking, lines, by_staff)?;
+    Ok(LegReplyView::Quoted(totals(&booking, lines).sum()))
+}
+
+/// The prices of those of `lines` that remain; of all remaining ones if `lines` is empty.
+fn totals(booking: &Booking, lines: &[u16]) -> impl Iterator<Item = i64> {
+    let selected = booking
+        .remaining_totals()
+        .filter(|(line, _)| lines.is_empty() || lines.contains(line));
+    selected.map(|(_, total)| total)
 }
 
 /// Exchanges the leg's places for others, if what the buyer has paid covers the difference in price.
@@ -139,7 +155,8 @@ pub(super) fn quote(transaction: &mut Transaction<'_>, id: RecordId, quote: &Leg
     if quote.keeps_prices {
         places.keep_prices(&booking)?;
     }
-    places.keep_discounts(&catalogue, &booking, &quote.discounted)?;
+    places.keep_discounts(&catalogue, &booking, &quote.discounted, transaction.rules)?;
+    places.waive_small_difference(&catalogue, &booking, transaction.rules)?;
     Ok(places.difference(&booking))
 }
 
@@ -162,14 +179,17 @@ fn take_new_places(
     if wanted.keeps_prices {
         places.keep_prices(booking)?;
     }
-    places.keep_discounts(&catalogue, booking, &wanted.discounted)?;
+    places.keep_discounts(&catalogue, booking, &wanted.discounted, transaction.rules)?;
     // The museum may have raised its prices while the buyer paid.
     if let Some((_, held)) = held
         .as_ref()
         .filter(|_| places.difference(booking) > wanted.paid && wanted.paid > 0)
     {
         places.take_prices_of(held);
-        places.keep_discounts(&catalogue, booking, &wanted.discounted)?;
+        places.keep_discounts(&catalogue, booking, &wanted.discounted, transaction.rules)?;
+    }
+    if wanted.paid == 0 {
+        places.waive_small_difference(&catalogue, booking, transaction.rules)?;
     }
     let difference = places.difference(booking);
     if difference > wanted.paid {

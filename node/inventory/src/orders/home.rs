@@ -3,6 +3,7 @@
 //! at which a worker (a task in the routers) should continue the order.
 
 pub(super) mod contact;
+mod counter;
 mod debits;
 mod events;
 mod postings;
@@ -12,10 +13,11 @@ mod reports;
 use std::collections::BTreeSet;
 
 use rotunda_booking::catalogue::bounds::MAX_LEGS;
+use rotunda_booking::command::Rules;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::orders::{
-    Event, Instruction, LegRecord, NewOrder, Order, OrderId, OrderRecord, OrderStatus, RefundRecord, RefundState,
-    Report, TaskId,
+    DebitSource, Event, Instruction, LegRecord, NewOrder, Order, OrderId, OrderRecord, OrderStatus, RefundRecord,
+    RefundState, Report, TaskId,
 };
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
 use rotunda_booking::time::Timestamp;
@@ -26,6 +28,7 @@ use super::tasks::reschedule;
 use super::{extend, legs};
 use crate::bookings::{RecordId, views};
 use crate::machine::{CommandError, Transaction};
+use crate::owed;
 
 /// Maximum length, in bytes, of a payment's return URL together with the provider's name, and of the URL of the
 /// provider's payment page. It keeps the order's row small. A longer URL of a payment page is not stored.
@@ -140,12 +143,13 @@ pub(super) fn report(
     let (id, record) = find(transaction, venue, order)?;
     let mut change = Change::new(transaction, id, record);
     change.pass_time();
-    must_be_possible(&change.record, report)?;
+    must_be_possible(&change.record, report, by_staff && change.is_v4())?;
     if let Report::Extended { legs_until } = report {
         change.extend(*legs_until)?;
     }
     change.apply_to_debits(report)?;
-    change.apply(report, by_staff);
+    change.apply_to_counter(report, by_staff)?;
+    change.apply(report, by_staff)?;
     change.record_exchange(report, nonce)?;
     change.store(nonce)
 }
@@ -221,6 +225,23 @@ pub(super) fn settle_refund(
     change.store(0)
 }
 
+/// Notes that the venue owes the buyer nothing any more. The caller has posted the amount.
+pub(crate) fn settle_owed(transaction: &mut Transaction<'_>, id: RecordId, is_paid: bool) -> Result<(), CommandError> {
+    let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
+    let mut change = Change::new(transaction, id, record);
+    let record = &mut change.record;
+    for source in &mut record.debits {
+        if let DebitSource::Counter(counter) = source {
+            change.handed_out += std::mem::take(&mut counter.owed) * i64::from(is_paid);
+        }
+    }
+    // A refund that has failed gets no further event: it may have had `order.refunded` before it failed.
+    for (known, refund) in record.refunds.iter_mut().zip(&record.state.refunds) {
+        known.is_settled |= refund.state == RefundState::Failed;
+    }
+    change.store(0).map(drop)
+}
+
 /// Finds an order by its id. An id with a wrong secret is refused exactly like an unknown one.
 fn find(
     transaction: &mut Transaction<'_>,
@@ -255,6 +276,8 @@ struct Change<'a, 'b> {
     record: OrderRecord,
     /// Whether a worker takes over the order's task now.
     is_claimed: bool,
+    /// Refunds that staff have paid to the buyer in this change, in minor units.
+    handed_out: i64,
 }
 
 impl<'a, 'b> Change<'a, 'b> {
@@ -265,7 +288,12 @@ impl<'a, 'b> Change<'a, 'b> {
             before: record.clone(),
             record,
             is_claimed: false,
+            handed_out: 0,
         }
+    }
+
+    fn is_v4(&self) -> bool {
+        self.transaction.rules >= Rules::V4
     }
 
     /// Applies what the passing of time has changed.
@@ -319,12 +347,19 @@ impl<'a, 'b> Change<'a, 'b> {
         self.post_gift_cards()?;
         self.post_money()?;
         self.emit_events();
+        if self.is_v4() {
+            self.follow_dispute()?;
+            if self.record.owed() != self.before.owed() {
+                owed::set_balance(self.transaction, self.id, -self.record.owed(), now)?;
+            }
+        }
         let Self {
             transaction,
             id,
             before,
             mut record,
             is_claimed,
+            ..
         } = self;
         let has_progressed = has_progressed(&before.state, &record.state);
         if has_progressed {

@@ -15,6 +15,7 @@ use super::tasks::reschedule;
 use super::{changes, extend};
 use crate::bookings::{Booking, Record, RecordId, cancel, hold, is_dropped, sell, slot_of, views};
 use crate::keys::Key;
+use crate::ledger::Settlement;
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::outbox::{self, Event};
 use crate::relay::reminders;
@@ -180,6 +181,7 @@ pub(super) fn take_step(
         }
         LegStep::Exchange(exchange) => Some(changes::exchange(transaction, id, exchange)?),
         LegStep::Quote(quote) => Some(LegReplyView::Quoted(changes::quote(transaction, id, quote)?)),
+        LegStep::CheckCancel { lines, by_staff } => Some(changes::check_cancel(transaction, id, lines, *by_staff)?),
         LegStep::Extend { until } => {
             extend::extend(transaction, id, *until)?;
             None
@@ -301,7 +303,13 @@ pub(super) fn finish(
                 line.tax = money::contained_tax(line.total, rate);
             }
         }
-        sell(transaction, id, &mut booking, nonce, Account::Clearing)?;
+        sell(
+            transaction,
+            id,
+            &mut booking,
+            nonce,
+            (Account::Clearing, Settlement::NOTHING),
+        )?;
         reminders::schedule(transaction, id, &booking)?;
         let mut cancelled = Vec::new();
         store(transaction, id, booking, |link| {

@@ -124,7 +124,7 @@ fn slot_ref(names: &VenueRow, product: u16, start: Timestamp, slot: Option<Slot>
     }
 }
 
-fn event_fields(event: Event) -> (EventKind, Option<u64>, Option<u16>) {
+pub(super) fn event_fields(event: Event) -> (EventKind, Option<u64>, Option<u16>) {
     match event {
         Event::Held(seq) => (EventKind::Held, Some(seq), None),
         Event::Extended(seq) => (EventKind::Extended, Some(seq), None),
@@ -132,6 +132,7 @@ fn event_fields(event: Event) -> (EventKind, Option<u64>, Option<u16>) {
         Event::Released(seq) => (EventKind::Released, Some(seq), None),
         Event::Expired(seq) => (EventKind::Expired, Some(seq), None),
         Event::Cancelled(seq) => (EventKind::Cancelled, Some(seq), None),
+        Event::Priced(seq, kind, _) => (kind, Some(seq), None),
         Event::SlotChanged(..) => (EventKind::SlotChanged, None, None),
         Event::Admitted(seq, ticket) => (EventKind::Admitted, Some(seq), Some(ticket)),
         Event::Left(seq, ticket) => (EventKind::Left, Some(seq), Some(ticket)),
@@ -151,7 +152,7 @@ fn event_fields(event: Event) -> (EventKind, Option<u64>, Option<u16>) {
 
 fn order_change(venue: VenueNo, event: Event) -> Option<OrderChange> {
     let (home, seq, index, amount) = match event {
-        Event::OrderConfirmed(seq, total) => (venue, seq, 0, Some(total)),
+        Event::OrderConfirmed(seq, total) | Event::Priced(seq, _, total) => (venue, seq, 0, Some(total)),
         Event::OrderRebooked(seq, index, amount)
         | Event::OrderCancelled(seq, index, amount)
         | Event::OrderRefunded(seq, index, amount)

@@ -374,7 +374,12 @@ fn check_ledger(rows: &MapRows) {
             assert_eq!(*before, entry.hash, "line {number} is chained to the one before");
             if matches!(
                 entry.reason,
-                Reason::DrawerClosed | Reason::Payment | Reason::Refund | Reason::Fee | Reason::GiftCard
+                Reason::DrawerClosed
+                    | Reason::Payment
+                    | Reason::Refund
+                    | Reason::Fee
+                    | Reason::GiftCard
+                    | Reason::CashMoved
             ) {
                 return ControlFlow::Continue(());
             }
@@ -390,6 +395,9 @@ fn check_ledger(rows: &MapRows) {
                     | Account::CashDifference
                     | Account::Fees
                     | Account::GiftCards
+                    | Account::Rounding
+                    | Account::Safe
+                    | Account::Bank
                     | Account::Goodwill => {}
                 }
             }

@@ -21,7 +21,7 @@
 //! extend|confirm|release|cancel b1             `b1!` is b1 with a wrong secret
 //! cancel b1 0 2, confirm b1 till-1 (or card), rebook b1 general@11:00 adult=2
 //! admit b1#0 device/1 [exit], merge b1#0 device/1 10:05 / b1#1 device/2 exit 10:07, annul device 1
-//! key 7 [first], retire 1, drawer open|close till-1 5000
+//! key 7 [first], retire 1, drawer open|move|close till-1 5000
 //! capacity general@10:00 5, close general@10:00, open general@10:00, expire 100
 //! call-off 2027-01-15 b1 b2 (or a slot, or `dropped`), bookings? 2027-01-15 [limit=1]
 //! plan? (planned days), due? (the next deadline), keys (number of keys on disk), audit
@@ -65,7 +65,7 @@
 //!
 //! Goods, donations and gift cards in bookings: see `goods/script.rs`.
 //! Relays, subscriptions and templates: see `relay/script.rs`. Invoices: see `invoices/script.rs`.
-//! Gift cards and promo codes: see `vouchers/script.rs`.
+//! Gift cards and promo codes: see `vouchers/script.rs`. Owed amounts: see `owed/script.rs`.
 //! Edits of the catalogue and queries of staff: see `staff/script.rs`.
 //!
 //! `quietly LINE` prints nothing, and must not be refused. `quietly 3 LINE` puts three such commands into one entry,
@@ -258,6 +258,7 @@ impl World {
         if self.define(&words, number)
             || self.document_query(VenueNo(number), &words, output)
             || self.order_query(&words, output)
+            || self.owed_query(VenueNo(number), &words, output)
             || self.staff_query(VenueNo(number), &words, output)
             || self.voucher_query(VenueNo(number), &words, output)
             || self.relay_query(VenueNo(number), &words, output)

@@ -11,10 +11,6 @@ use super::rows::DebitId;
 use super::{gift_cards, promo_codes};
 use crate::machine::{CommandError, Transaction};
 use crate::mutant::mutant;
-use crate::rows::RowsError;
-
-/// A gift card that gets money back after it has expired is valid again for this many days.
-const DAYS_AFTER_RETURN: i64 = 90;
 
 pub(crate) fn apply(
     transaction: &mut Transaction<'_>,
@@ -89,25 +85,15 @@ fn take(transaction: &mut Transaction<'_>, request: &DebitRequest, amount: i64) 
     }
 }
 
-fn give_back(transaction: &mut Transaction<'_>, voucher: &Voucher, amount: i64) -> Result<(), RowsError> {
+fn give_back(transaction: &mut Transaction<'_>, voucher: &Voucher, amount: i64) -> Result<(), CommandError> {
     match voucher {
-        Voucher::GiftCard(code) => {
-            let Some(mut card) = gift_cards::find(transaction, *code)? else {
-                return Ok(());
-            };
-            card.balance = card.balance.saturating_add(amount);
-            card.spent -= amount;
-            if card.has_expired(transaction.now) {
-                card.expires_at = Some(transaction.now.plus_minutes(DAYS_AFTER_RETURN * 24 * 60));
-            }
-            gift_cards::store(transaction, card)
-        }
+        Voucher::GiftCard(code) => gift_cards::give_back(transaction, *code, amount),
         Voucher::PromoCode { venue, code } => {
             let Some(mut code) = promo_codes::find(transaction, *venue, code)? else {
                 return Ok(());
             };
             code.used = code.used.saturating_sub(1);
-            promo_codes::store(transaction, *venue, code)
+            Ok(promo_codes::store(transaction, *venue, code)?)
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Issues, changes and withdraws gift cards. The ledger's account `gift_cards` is what the museums owe the holders: the
 //! venue that issues a card credits it, and the home of an order that spends the card debits it.
 
-use rotunda_booking::command::Channel;
+use rotunda_booking::command::{Channel, Rules};
 use rotunda_booking::ids::{VenueNo, big_endian};
 use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::outcome::{Refusal, RefusalCode};
@@ -13,20 +13,32 @@ use super::rows::{GiftCardCount, GiftCardNumber};
 use crate::bookings::RecordId;
 use crate::ledger::{self, Transfer};
 use crate::machine::{CommandError, Transaction};
+use crate::owed;
 use crate::rows::RowsError;
 
 const DAY_MILLIS: i64 = 86_400_000;
 
-/// Issues the card that a line of a booking sells. The caller posts the sale.
+/// A gift card that gets money back after it has expired is valid again for this many days.
+const DAYS_AFTER_RETURN: i64 = 90;
+
+/// Issues the card that a line of a booking sells. The caller posts the sale. `term` has the months for which the card is
+/// valid, and the venue's UTC offset in minutes.
 pub(crate) fn sell(
     transaction: &mut Transaction<'_>,
     id: RecordId,
     nonce: u64,
     line: u16,
     amount: i64,
-    valid_months: Option<u32>,
+    term: Option<(u32, i16)>,
 ) -> Result<GiftCardCode, CommandError> {
-    let expires_at = valid_months.and_then(|months| months_later(transaction.now, months));
+    let expires_at = term.and_then(|(months, offset)| match transaction.rules {
+        rules if rules < Rules::V4 => months_later(transaction.now, months),
+        _ => {
+            let local = months_later(transaction.now.plus_minutes(offset.into()), months)?;
+            let midnight = Timestamp((local.0.div_euclid(DAY_MILLIS) + 1) * DAY_MILLIS);
+            Some(midnight.plus_minutes(-i64::from(offset)))
+        }
+    });
     let card = create(transaction, id.venue, (nonce, line), Some(id.seq), amount, expires_at)?;
     Ok(card.code)
 }
@@ -51,6 +63,52 @@ pub(crate) fn withdraw(transaction: &mut Transaction<'_>, code: GiftCardCode) ->
         store(transaction, card)?;
     }
     Ok(())
+}
+
+/// Blocks a card whose payment is disputed, or lifts the block.
+pub(crate) fn set_blocked(
+    transaction: &mut Transaction<'_>,
+    code: GiftCardCode,
+    is_blocked: bool,
+) -> Result<(), CommandError> {
+    let Some(card) = find(transaction, code)?.filter(|card| card.status != GiftCardStatus::Withdrawn) else {
+        return Ok(());
+    };
+    let blocking = GiftCardChange {
+        is_blocked: Some(is_blocked),
+        ..GiftCardChange::default()
+    };
+    change(transaction, code.venue, card.number, &blocking).map(drop)
+}
+
+/// Returns money of an order to a card. A card that has expired is valid again, from version 4 of the rules on only for
+/// this money: what had expired is written off.
+pub(super) fn give_back(
+    transaction: &mut Transaction<'_>,
+    code: GiftCardCode,
+    amount: i64,
+) -> Result<(), CommandError> {
+    let Some(mut card) = find(transaction, code)? else {
+        return Ok(());
+    };
+    let is_v4 = transaction.rules >= Rules::V4;
+    if card.has_expired(transaction.now) {
+        card.expires_at = Some(transaction.now.plus_minutes(DAYS_AFTER_RETURN * 24 * 60));
+        if is_v4 && card.balance > 0 {
+            post(
+                transaction,
+                code.venue,
+                Account::Goodwill,
+                -std::mem::take(&mut card.balance),
+            )?;
+        }
+    }
+    card.balance = card.balance.saturating_add(amount);
+    card.spent -= amount;
+    if is_v4 && card.status == GiftCardStatus::Blocked {
+        owed::add_to_gift_card(transaction, code.venue, card.number, amount)?;
+    }
+    Ok(store(transaction, card)?)
 }
 
 /// Issues a card that nobody pays for.
@@ -107,6 +165,9 @@ pub(super) fn change(
     };
     if change.adjustment != 0 {
         post(transaction, venue, Account::Goodwill, change.adjustment)?;
+    }
+    if card.status == GiftCardStatus::Active || card.balance == 0 {
+        owed::forget_gift_card(transaction, venue, number)?;
     }
     store(transaction, card.clone())?;
     Ok(card)

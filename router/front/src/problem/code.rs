@@ -254,11 +254,14 @@ codes! {
         "The venue has no item, donation or gift card with this id."
         "Use an id from GET /v1/venues/{venue}/goods.";
     InvalidAmount "invalid_amount" 422 ClientError false "Amount not allowed"
-        "The amount of a donation or gift card is missing, out of bounds, or in another currency."
-        "Send an `amount` between the good's `min_amount` and `max_amount`.";
+        "The amount of a donation, gift card or payment is missing, out of bounds, or in another currency."
+        "Send an `amount` between the good's `min_amount` and `max_amount`, or no more than is due.";
     StaffOnly "staff_only" 409 Conflict false "Only staff can cancel this"
-        "A buyer can cancel goods, donations and gift cards only together with all tickets, and not after a sale at a counter."
-        "Name only lines of tickets in `lines`, or ask the venue.";
+        "A buyer can cancel goods, donations and gift cards only together with all tickets, and not after a payment at a counter. The tickets of a bundle are cancelled at all its museums."
+        "Name only lines of tickets in `lines`, those of a bundle at each museum, or ask the venue.";
+    NothingOwed "nothing_owed" 409 Conflict false "Nothing is owed"
+        "The booking or order has no open amount, perhaps because another counter has just settled it."
+        "Pay and take nothing.";
     PriceChanged "price_changed" 409 Conflict false "The price has changed"
         "The booking or order costs more than `max_total`. Nothing is held."
         "Show the present price, `total`, to the buyer, and send the request again with it and a new key.";
@@ -464,6 +467,7 @@ impl Code {
             RefusalCode::UnknownGood => Self::UnknownGood,
             RefusalCode::InvalidAmount => Self::InvalidAmount,
             RefusalCode::StaffOnly => Self::StaffOnly,
+            RefusalCode::NothingOwed => Self::NothingOwed,
             RefusalCode::UnknownSubscription => Self::UnknownSubscription,
         }
     }

@@ -26,7 +26,7 @@ pub(super) async fn respond(
 ) -> Result<Response, Problem> {
     let document = issued.document;
     let mut language = wanted.map(parse_language).transpose()?;
-    let order = payments::order_of(call, document).await?;
+    let order = payments::order_of(call, issued).await?;
     if let (None, Some(order)) = (language, &order)
         && let Answer::Contact(Some(sealed)) = query_authorized(call, &Query::Contact { order: order.id }).await?
     {

@@ -108,7 +108,7 @@ pub(crate) async fn export(call: Call, PathParams(slug): PathParams<String>) -> 
     loop {
         let issued = page.documents.iter().map(|document| Issued::of(&call, &page, document));
         let issued: Vec<Issued<'_>> = issued.collect::<Result<_, _>>()?;
-        let orders = try_join_all(page.documents.iter().map(|sold| payments::order_of(&call, sold))).await?;
+        let orders = try_join_all(issued.iter().map(|issued| payments::order_of(&call, issued))).await?;
         let paid = issued.iter().zip(&orders);
         let paid = paid.map(|(issued, order)| (issued, payments::resolved(issued, order.as_ref())));
         after = page.documents.last().map_or(after, |document| document.position);

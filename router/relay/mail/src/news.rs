@@ -63,6 +63,10 @@ impl<'a> News<'a> {
             return Err(ComposeError::Inconsistent("a leg of the order is missing"));
         }
         let (kind, index) = (input.event.view.kind, change.index);
+        // The mail about its cancellation or exchange has announced such a refund.
+        if index == rotunda_booking::relay::OrderChange::WITHOUT_PROVIDER {
+            return Ok(None);
+        }
         if matches!(kind, EventKind::OrderRefunded | EventKind::OrderRefundFailed) {
             return Self::refund(input, index, kind == EventKind::OrderRefundFailed);
         }

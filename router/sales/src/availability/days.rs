@@ -7,6 +7,7 @@
 use axum::response::Response;
 use rotunda_booking::catalogue::{ProductDefinition, VenueDefinition};
 use rotunda_booking::live::bookable_until;
+use rotunda_booking::money::Payable;
 use rotunda_booking::outcome::{SlotStatus, SlotView};
 use rotunda_booking::pricing::{Sale, changed_price};
 use rotunda_booking::query::Answer;
@@ -136,7 +137,10 @@ impl<'a> Summary<'a> {
                     if slot.vacancies > 0 {
                         let price = match Sale::of(slot, self.now).change(product) {
                             0 => list_price,
-                            change => lowest_price(product, |unit| changed_price(product, unit, change)),
+                            change => {
+                                let step = Payable::of(&self.definition.currency).step;
+                                lowest_price(product, |unit| changed_price(product, unit, change, step))
+                            }
                         };
                         day.price_from = Some(day.price_from.map_or(price, |other| other.min(price)));
                     }

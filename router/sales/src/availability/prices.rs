@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition, VenueDefinition};
+use rotunda_booking::money::Payable;
 use rotunda_booking::outcome::SlotView;
 use rotunda_booking::pricing::{Sale, changed_price};
 use rotunda_booking::time::Timestamp;
@@ -35,9 +36,10 @@ impl<'a> PriceLists<'a> {
         let definition = self.definition;
         let product = definition.products.get(position)?;
         let change = Sale::of(slot, now).change(product);
+        let step = Payable::of(&definition.currency).step;
         let price = |unit: &UnitDefinition| UnitPrice {
             unit: unit.slug.clone(),
-            price: Money::owned(changed_price(product, unit, change), &definition.currency),
+            price: Money::owned(changed_price(product, unit, change, step), &definition.currency),
         };
         let list = self.lists.entry((position, change));
         let list = list.or_insert_with(|| product.units.iter().map(price).collect());

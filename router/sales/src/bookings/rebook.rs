@@ -15,7 +15,8 @@ use rotunda_protocol::shard_map::VenueInfo;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::{HoldLine, Payment, fingerprint_line, json, line_field, line_requests, payment_of};
+use super::payment::{Payment, payment_of};
+use super::{HoldLine, fingerprint_line, json, line_field, line_requests};
 use crate::views::{Rebooked, channel_label};
 
 /// The new places: exactly one of `slot` and `lines`.
@@ -28,8 +29,8 @@ pub(crate) struct Rebook {
     /// Replace all places of the booking by these.
     #[schema(min_items = 1)]
     lines: Option<Vec<HoldLine>>,
-    /// How a counter settles the price difference. Needs a token. By default the cash drawer that received the
-    /// booking's cash settles it, if that drawer is open; otherwise the difference is recorded as owed.
+    /// How a counter settles the price difference. Needs a token. By default, if staff exchange, the cash drawer that
+    /// received the booking's cash settles it, if that drawer is open; otherwise the difference is recorded as owed.
     payment: Option<Payment>,
 }
 

@@ -198,6 +198,10 @@ pub(crate) async fn extras(
     }
     let mut extras = HoldExtras::default();
     for (n, WantedGood { good, quantity, amount }) in wanted.into_iter().enumerate() {
+        body::must_be_an_id(&good, || format!("/goods/{n}/good"))?;
+        if let Some(NamedAmount { currency, .. }) = &amount {
+            body::must_be_an_id(currency, || format!("/goods/{n}/amount/currency"))?;
+        }
         if let Some(NamedAmount { currency, .. }) = &amount
             && extras.currency.get_or_insert_with(|| currency.clone()) != currency
         {

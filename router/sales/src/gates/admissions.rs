@@ -329,6 +329,9 @@ pub(crate) async fn annul(call: Call, bytes: Bytes) -> Result<Response, Problem>
         device_seq,
     } = body::read(&call.headers, &bytes)?;
     let venue = call.venue(&venue, "/venue")?;
+    if let Some(issue) = check_names("", "any", &device) {
+        return Err(Problem::new(Code::InvalidBody, "The name of the device is invalid.").issues(vec![issue]));
+    }
     let command = Command {
         // Idempotent by content: annulling the same scan again changes nothing.
         key: None,

@@ -8,18 +8,23 @@ use http::StatusCode;
 use rotunda_booking::command::Command;
 use rotunda_booking::goods;
 use rotunda_booking::orders::{Cancellation, CancellationState, Instruction, OrderView, Report};
-use rotunda_booking::outcome::{BookingStatus, BookingView, Refusal};
+use rotunda_booking::outcome::{BookingStatus, BookingView, Outcome, Refusal};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams};
 use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::worker::Reads;
+use rotunda_protocol::version::RULES_V4;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::cancel_check::{check, refusal_to_split_bundle};
+use super::counter::must_be_of_own_network;
 use super::view::Order;
 use super::{apply, cluster_problem, find, read, read_bookings, report, respond, respond_later};
-use crate::bookings::{Payment, payment_of};
+use crate::bookings::payment::{Payment, payment_of};
+
+const INSTANCE: &str = "/v1/orders/{order}/cancel";
 
 /// What to cancel. Without a body the whole order is cancelled.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -36,7 +41,8 @@ pub(crate) struct CancelOrder {
 /// Cancel an order that has its tickets, or some of its lines.
 ///
 /// Each museum cancels its places under the rules for bookings. The money goes back to where it came from: `refunds`,
-/// `gift_cards` and `counter_payment` of the response say how much. If a museum refuses, the response names its reason; other museums may have cancelled.
+/// `gift_cards` and `counter_payment` of the response say how much. If a museum refuses, the response names its reason,
+/// and nothing is cancelled. A buyer cancels the tickets of a bundle at all its museums.
 /// With status 202 a museum still has to cancel: send the request again after `Retry-After`, with the same key.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/cancel", tag = "orders", request_body(content = Option<CancelOrder>),
@@ -59,27 +65,48 @@ pub(crate) async fn cancel(
     let found = find(&call, &order, None).await?;
     let legs = selected_legs(&found, lines.as_deref())?;
     let count = legs.len();
+    for (leg, _) in &legs {
+        must_be_of_own_network(&call, &found, *leg)?;
+    }
     let mut fingerprint = Fingerprint::of("cancel_order");
     fingerprint.text(&found.id.to_string());
     for line in lines.iter().flatten() {
         fingerprint.number(u64::from(*line));
     }
-    if let Some(payment) = payment {
-        let payment = payment_of(&call, payment, &mut fingerprint)?;
-        let command = Command {
-            key: Some(key.command(&call.caller, "refund_order", found.id.venue)),
-            fingerprint: fingerprint.clone().hash64(),
-            ..report(&call, found.id, Report::RefundAtCounter(payment))
-        };
-        apply(&call, &command, "/v1/orders/{order}/cancel").await?;
-    }
-    let command = Command {
-        key: Some(key.command(&call.caller, "cancel_order", found.id.venue)),
-        fingerprint: fingerprint.hash64(),
-        ..report(&call, found.id, Report::CancellationRequested { legs })
+    let refund_by = payment.map(|payment| payment_of(&call, payment, &mut fingerprint));
+    let (refund_by, fingerprint) = (refund_by.transpose()?, fingerprint.hash64());
+    let command = |name, requested| Command {
+        key: Some(key.command(&call.caller, name, found.id.venue)),
+        fingerprint,
+        ..report(&call, found.id, requested)
+    };
+    let pointer_of = |line| pointer(lines.as_deref(), line);
+    let requested = if call.needs(RULES_V4).is_ok() {
+        let check = check(&call, &found, &legs).await?;
+        Report::CancellationChecked { legs, refund_by, check }
+    } else {
+        if let Some(refusal) = refusal_to_split_bundle(&call, &found, &legs).await? {
+            return Err(Problem::from_refusal(refusal, pointer_of));
+        }
+        if let Some(payment) = refund_by {
+            apply(
+                &call,
+                &command("refund_order", Report::RefundAtCounter(payment)),
+                INSTANCE,
+            )
+            .await?;
+        }
+        Report::CancellationRequested { legs }
     };
     // A retry gets the stored answer, in which the cancellations of this request are still the last ones.
-    let stored = apply(&call, &command, "/v1/orders/{order}/cancel").await?;
+    let applied = call
+        .apply(&command("cancel_order", requested), INSTANCE, |_, line| {
+            pointer_of(line)
+        })
+        .await?;
+    let Outcome::Order(stored) = &applied.outcome else {
+        return Err(applied.unexpected_outcome());
+    };
     let known = stored.order.state.cancellations.len();
     let own = known.saturating_sub(count)..known;
     let current = read(&call, found.id).await?;
@@ -108,7 +135,12 @@ pub(crate) async fn cancel(
         let mut refusals = driven.refusals.into_iter();
         let refusal = refusals.find(|(step, _)| *step == Instruction::CancelLeg(index as u16));
         let refusal = refusal.map(|(_, refusal)| (index, refusal));
-        return Err(refused_cancellation(&driven.order, refusal, lines.as_deref()));
+        let problem = refused_cancellation(&driven.order, refusal, lines.as_deref());
+        // A museum has changed its answer since the check, for example because a visitor has just entered.
+        return Err(match has(CancellationState::Done) {
+            true => problem.extension("partly_cancelled", true.into()),
+            false => problem,
+        });
     }
     // At one museum the places may have been cancelled before. The request still succeeds if another museum has
     // cancelled its places now.
@@ -143,10 +175,13 @@ fn refused_cancellation(order: &OrderView, refusal: Option<(usize, Refusal)>, li
     let leg = order.order.state.cancellations[cancellation].leg;
     let earlier = order.order.legs.iter().take(usize::from(leg));
     let first: u16 = earlier.map(|leg| leg.lines).sum();
-    Problem::from_refusal(refusal, |line| {
-        let named = lines.and_then(|lines| lines.iter().position(|named| *named == first + line));
-        named.map_or_else(|| "{order}".to_owned(), |at| format!("/lines/{at}"))
-    })
+    Problem::from_refusal(refusal, |line| pointer(lines, first + line))
+}
+
+/// The place in the request that names a line of the order.
+fn pointer(lines: Option<&[u16]>, line: u16) -> String {
+    let named = lines.and_then(|lines| lines.iter().position(|named| *named == line));
+    named.map_or_else(|| "{order}".to_owned(), |at| format!("/lines/{at}"))
 }
 
 /// The legs that have the lines of a cancellation, with the lines' numbers in each leg. No numbers mean the whole leg.

@@ -1,5 +1,4 @@
-//! What pays for an order or lowers its price without a payment provider: gift cards, a promo code, and staff at a
-//! counter.
+//! Gift cards and the promo code of an order: enters them, and takes them off again.
 //!
 //! A code is looked up before it reaches the order, so wrong guesses write nothing, and most refusals come with a reason
 //! before anything is taken. The voucher's shard decides again when a worker takes the debit.
@@ -7,133 +6,24 @@
 use axum::body::Bytes;
 use axum::response::Response;
 use http::StatusCode;
-use rotunda_booking::command::{self, Command};
-use rotunda_booking::orders::{DebitSource, Instruction, OrderStatus, OrderView, RefundPurpose, Report};
+use rotunda_booking::orders::{DebitSource, Instruction, OrderView, Report};
 use rotunda_booking::outcome::Refusal;
-use rotunda_booking::vouchers::Voucher;
+use rotunda_booking::vouchers::{GiftCardStatus, Voucher, VoucherAnswer, VoucherQuery};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, unavailable};
-use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::worker::Reads;
 use rotunda_protocol::shard_map::VenueInfo;
-use serde::Serialize;
-use utoipa::ToSchema;
+use rotunda_protocol::version::RULES_V4;
 
 use super::view::Order;
-use super::{apply, cluster_problem, find, home_of, now, report, respond};
-use crate::bookings::{Payment, payment_of};
-use crate::views::Money;
-use crate::vouchers::{TypedCode, command_key, find_gift_card, find_promo_code, is_same_network};
-
-/// The fields of an order about its debits. All are missing if it has none.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = OrderDebits)]
-pub(crate) struct Debits<'a> {
-    /// For an open order with a gift card or promo code: what is left to pay. Otherwise `total` is.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    due: Option<Money<'a>>,
-    /// The promo code. `total` and the totals of the lines are what is left after its discount.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    discount: Option<Discount<'a>>,
-    /// The gift cards that pay for the order.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    gift_cards: Vec<GiftCardPayment<'a>>,
-    /// What the buyer paid at a counter.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    counter_payment: Option<CounterPayment<'a>>,
-}
-
-/// What a promo code took off an order when it was entered.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = OrderDiscount)]
-pub(crate) struct Discount<'a> {
-    #[schema(example = "SPRING25")]
-    code: &'a str,
-    amount: Money<'a>,
-}
-
-/// What a gift card pays of an order.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct GiftCardPayment<'a> {
-    /// The last four characters of its code.
-    #[schema(example = "4TFD")]
-    last4: String,
-    amount: Money<'a>,
-    /// The part that goes back to the card, after a cancellation or because the order has ended unpaid.
-    returned: Money<'a>,
-}
-
-/// A payment for an order at a counter.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct CounterPayment<'a> {
-    /// `cash` or `card`.
-    #[schema(example = "cash")]
-    method: &'static str,
-    amount: Money<'a>,
-    /// The part that goes back to the buyer, including `owed`.
-    returned: Money<'a>,
-    /// The part that no counter has handed out: staff were not involved, or the drawer was closed or had too little.
-    /// The ledger has it under `takings`.
-    owed: Money<'a>,
-}
-
-impl<'a> Debits<'a> {
-    pub(super) fn new(view: &'a OrderView) -> Self {
-        let (order, state) = (&view.order, &view.order.state);
-        let money = |amount| Money::new(amount, &view.currency);
-        let is_open = state.status == OrderStatus::Open;
-        let mut shown = Self {
-            due: (is_open && !state.debits.is_empty()).then(|| money(state.due())),
-            discount: None,
-            gift_cards: Vec::new(),
-            counter_payment: None,
-        };
-        for (index, (debit, source)) in (0u16..).zip(state.debits.iter().zip(&order.debits)) {
-            // What an order that goes on did not need is shown as if it had never been taken.
-            let surplus = match state.status {
-                OrderStatus::Aborting | OrderStatus::Aborted => 0,
-                _ => state
-                    .credits
-                    .iter()
-                    .filter(|credit| credit.purpose == RefundPurpose::Unused(index))
-                    .map(|credit| credit.amount)
-                    .sum(),
-            };
-            let (amount, returned) = (debit.taken.unwrap_or(0) - surplus, state.credited(index) - surplus);
-            match source {
-                _ if amount == 0 => {}
-                DebitSource::Voucher(Voucher::GiftCard(code)) => shown.gift_cards.push(GiftCardPayment {
-                    last4: code.last4(),
-                    amount: money(amount),
-                    returned: money(returned),
-                }),
-                DebitSource::Voucher(Voucher::PromoCode { code, .. }) => {
-                    if let Some(discount) = order.discount.as_ref().filter(|discount| discount.debit == index) {
-                        let amount = money(discount.amount);
-                        shown.discount = Some(Discount { code, amount });
-                    }
-                }
-                DebitSource::Counter(counter) => {
-                    shown.counter_payment = Some(CounterPayment {
-                        method: match counter.paid_by {
-                            command::Payment::Cash { .. } => "cash",
-                            command::Payment::Card => "card",
-                        },
-                        amount: money(amount),
-                        returned: money(returned),
-                        owed: money(counter.owed),
-                    });
-                }
-            }
-        }
-        shown
-    }
-}
+use super::{apply, cluster_problem, find, home_of, now, read_legs, report, respond};
+use crate::vouchers::{TypedCode, find_gift_card, find_promo_code, is_same_network, query};
 
 /// Pay a part of an order with a gift card.
 ///
-/// Takes what is `due`, or the card's balance if that is less. The card gets the money back if the order ends unpaid.
+/// Takes what is `due`, or the card's balance if that is less. Except at a counter, it leaves nothing or an amount that
+/// can be paid online. The card gets the money back if the order ends unpaid.
 /// If nothing is `due` afterwards, confirm the order. The request can be repeated.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/gift-cards", tag = "vouchers", request_body = TypedCode,
@@ -153,8 +43,8 @@ pub(crate) async fn gift_card(
 
 /// Enter a promo code for an order.
 ///
-/// An order has at most one. A payment that was begun for more than the new total is voided. The request can be
-/// repeated.
+/// An order has at most one, so this replaces an earlier code. A payment that was begun for another total is voided. The
+/// request can be repeated.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/promo-code", tag = "vouchers", request_body = TypedCode,
     params(("order" = String, Path, description = "Order id")),
@@ -166,7 +56,7 @@ pub(crate) async fn promo_code(
     bytes: Bytes,
 ) -> Result<Response, Problem> {
     let TypedCode { code } = body::read(&call.headers, &bytes)?;
-    let order = find(&call, &order, None).await?;
+    let mut order = find(&call, &order, None).await?;
     let (code, home) = find_promo_code(&call, &code, &home_of(&call, order.id)?).await?;
     let voucher = Voucher::PromoCode {
         venue: home.number,
@@ -175,19 +65,111 @@ pub(crate) async fn promo_code(
     if !order.order.has_voucher(&voucher) && order.order.state.can_be_paid() {
         let usable = code.must_be_usable(&order.currency, now(&call, &order));
         usable.map_err(|refusal| refused(refusal, "/code"))?;
-        if order
-            .order
-            .discounts(&code.terms)
-            .iter()
-            .flatten()
-            .all(|discount| *discount == 0)
-        {
+        if !order.order.has_places_for(&code.terms) {
             let detail = "The promo code is for other museums, products or days than this order has.";
             return Err(Problem::new(Code::VoucherNotApplicable, detail).issue("/code", "not for this order"));
+        }
+        if let Some(earlier) = order.order.discount.as_ref().filter(|_| call.needs(RULES_V4).is_ok()) {
+            order = remove(&call, &order, earlier.debit).await?;
         }
     }
     let order = enter(&call, order, &home, voucher, "/code").await?;
     respond(&call, StatusCode::OK, &order).await
+}
+
+/// Take the promo code off an order that is not paid.
+///
+/// Payments that were begun are voided. The request can be repeated.
+#[utoipa::path(
+    delete, path = "/v1/orders/{order}/promo-code", tag = "vouchers",
+    params(("order" = String, Path, description = "Order id")),
+    responses((status = 200, body = Order)),
+)]
+pub(crate) async fn remove_promo_code(call: Call, PathParams(order): PathParams<String>) -> Result<Response, Problem> {
+    remove_all(&call, &order, |voucher| matches!(voucher, Voucher::PromoCode { .. })).await
+}
+
+/// Take a gift card off an order that is not paid.
+///
+/// The card gets its money back, and payments that were begun are voided. The request can be repeated.
+#[utoipa::path(
+    delete, path = "/v1/orders/{order}/gift-cards/{last4}", tag = "vouchers",
+    params(
+        ("order" = String, Path, description = "Order id"),
+        ("last4" = String, Path, description = "`last4` of the card in the order's `gift_cards`"),
+    ),
+    responses((status = 200, body = Order)),
+)]
+pub(crate) async fn remove_gift_card(
+    call: Call,
+    PathParams((order, last4)): PathParams<(String, String)>,
+) -> Result<Response, Problem> {
+    let is_named =
+        |voucher: &Voucher| matches!(voucher, Voucher::GiftCard(code) if code.last4().eq_ignore_ascii_case(&last4));
+    remove_all(&call, &order, is_named).await
+}
+
+async fn remove_all(call: &Call, order: &str, is_selected: impl Fn(&Voucher) -> bool) -> Result<Response, Problem> {
+    let found = find(call, order, None).await?;
+    call.needs(RULES_V4)?;
+    let mut order = finish_debits(call, found).await?;
+    for (debit, voucher) in kept_vouchers(&order) {
+        if is_selected(&voucher) {
+            order = remove(call, &order, debit).await?;
+        }
+    }
+    respond(call, StatusCode::OK, &order).await
+}
+
+/// The vouchers that pay for the order or lower its price, with the indexes of their debits.
+fn kept_vouchers(order: &OrderView) -> Vec<(u16, Voucher)> {
+    let kept = |(debit, source): (u16, &DebitSource)| match source {
+        DebitSource::Voucher(voucher) if order.order.state.kept(debit) > 0 => Some((debit, voucher.clone())),
+        _ => None,
+    };
+    (0u16..).zip(&order.order.debits).filter_map(kept).collect()
+}
+
+async fn remove(call: &Call, order: &OrderView, debit: u16) -> Result<OrderView, Problem> {
+    let mut taxes = Vec::new();
+    if order
+        .order
+        .discount
+        .as_ref()
+        .is_some_and(|discount| discount.debit == debit)
+    {
+        let legs = read_legs(call, order).await?;
+        taxes.extend(legs.iter().map(|leg| leg.lines.iter().map(|line| line.tax).collect()));
+    }
+    let command = report(call, order.id, Report::VoucherRemoved { debit, taxes });
+    let removed = apply(call, &command, "/v1/orders/{order}").await?;
+    let driven = call.state.worker.drive(removed, Reads::Later).await;
+    Ok(driven.map_err(cluster_problem)?.order)
+}
+
+/// Takes a gift card off an open order if staff have blocked it since its code was entered, and refuses the request.
+pub(super) async fn remove_blocked_cards(call: &Call, order: &OrderView) -> Result<(), Problem> {
+    if !order.order.state.can_be_paid() || call.needs(RULES_V4).is_err() {
+        return Ok(());
+    }
+    let map = call.shard_map()?;
+    for (debit, voucher) in kept_vouchers(order) {
+        if let Voucher::GiftCard(code) = voucher
+            && let Some(issuer) = map.venue_no(code.venue)
+            && let Some(VoucherAnswer::GiftCard { card, .. }) =
+                query(call, issuer, VoucherQuery::GiftCard(code.secret)).await?
+            && card.status == GiftCardStatus::Blocked
+        {
+            remove(call, order, debit).await?;
+            let detail = format!(
+                "The gift card that ends in {} is blocked, and was taken off the order. Read the order, and pay what is due \
+                 in another way.",
+                code.last4()
+            );
+            return Err(Problem::new(Code::VoucherNotValid, detail));
+        }
+    }
+    Ok(())
 }
 
 /// `pointer` is where the request has the code.
@@ -252,23 +234,4 @@ pub(super) async fn finish_debits(call: &Call, order: OrderView) -> Result<Order
 
 fn refused(refusal: Refusal, pointer: &str) -> Problem {
     Problem::from_refusal(refusal, |_| String::new()).issue(pointer, "cannot be used")
-}
-
-/// Records that staff have taken what is due.
-pub(super) async fn pay_at_counter(call: &Call, order: &OrderView, payment: Payment) -> Result<OrderView, Problem> {
-    let mut fingerprint = Fingerprint::of("pay_order");
-    fingerprint.text(&order.id.to_string());
-    let payment = payment_of(call, payment, &mut fingerprint)?;
-    let key = Key::of(&call.headers, &call.caller)?;
-    let command = Command {
-        key: Some(command_key(call, key.as_ref(), "pay_order", order.id.venue)),
-        fingerprint: fingerprint.hash64(),
-        ..report(call, order.id, Report::PaidAtCounter(payment))
-    };
-    let paid = apply(call, &command, "/v1/orders/{order}/confirm").await?;
-    if paid.order.state.paid_by.is_some() {
-        let detail = "The buyer has paid the order online. Take no money, and confirm it without `payment`.";
-        return Err(Problem::new(Code::OrderState, detail));
-    }
-    Ok(paid)
 }

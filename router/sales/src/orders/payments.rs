@@ -18,9 +18,10 @@ use rotunda_payments::worker::{Reads, WebhookProblem};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::debits::{enter_gift_card, finish_debits, pay_at_counter};
+use super::counter::pay_at_counter;
+use super::debits::{enter_gift_card, finish_debits, remove_blocked_cards};
 use super::{apply, cluster_problem, find, find_id, read, report, respond, respond_later};
-use crate::bookings::Payment;
+use crate::bookings::payment::Payment;
 
 /// Maximum length of a return address, in bytes.
 const MAX_RETURN_URL: usize = 1_500;
@@ -55,7 +56,8 @@ pub(crate) struct PaymentRequest {
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ConfirmOrder {
-    /// How the buyer paid what is due at a counter of the order's first museum. Needs a token of its staff.
+    /// How the buyer paid what is due for the order or its exchange, at a counter of the order's first museum. Needs a
+    /// token of staff that is valid for all museums of the order.
     payment: Option<Payment>,
 }
 
@@ -146,6 +148,7 @@ pub(crate) async fn begin(
     } else {
         *stored
     };
+    remove_blocked_cards(&call, &current).await?;
     let driven = call
         .state
         .worker
@@ -241,6 +244,7 @@ pub(crate) async fn confirm(
 ) -> Result<Response, Problem> {
     let ConfirmOrder { payment } = body::read_optional(&call.headers, &bytes)?;
     let mut current = finish_debits(&call, find(&call, &order, None).await?).await?;
+    remove_blocked_cards(&call, &current).await?;
     let state = &current.order.state;
     if let Some(payment) = payment {
         current = pay_at_counter(&call, &current, payment).await?;

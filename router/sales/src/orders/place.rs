@@ -6,7 +6,7 @@ use axum::response::Response;
 use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::{Command, Operation};
-use rotunda_booking::ids::{BookingId, CommandKey};
+use rotunda_booking::ids::CommandKey;
 use rotunda_booking::orders::{
     Event, LegProgress, LegStep, NewLeg, NewOrder, OrderCommand, OrderId, OrderView, Report,
 };
@@ -22,7 +22,7 @@ use sha2::{Digest, Sha256};
 
 use super::request::{self, NewOrderRequest, WantedLeg};
 use super::view::Order;
-use super::{cluster_problem, count_hold};
+use super::{cluster_problem, count_hold, take_leg_step};
 use crate::bookings::{explain_reused_key, too_many_held_places};
 
 /// Place an order.
@@ -163,7 +163,7 @@ async fn hold_leg(call: &Call, order: &mut OrderView, leg: u16, wanted: &WantedL
     let known = current.order.state.legs.get(usize::from(leg));
     if known.is_some_and(|leg| leg.progress == LegProgress::Returned) {
         // A late retry: the order has ended. If its end came before this hold, nothing else would return the places.
-        return_leg(call, booking.id).await?;
+        take_leg_step(call, booking.id, LegStep::Return).await?;
     }
     if let Some(record) = order.order.legs.get_mut(usize::from(leg)) {
         (record.booking, record.lines) = (Some(booking.id), booking.lines.len() as u16);
@@ -179,19 +179,6 @@ fn half_placed(problem: &Problem) -> Problem {
     let detail = "Some museums hold their places, and another one has not answered. Send the request again with the same \
                   Idempotency-Key: it continues where this one stopped.";
     Problem::new(problem.code(), detail).header(RETRY_AFTER, HeaderValue::from_static("1"))
-}
-
-async fn return_leg(call: &Call, booking: BookingId) -> Result<(), Problem> {
-    let step = LegStep::Return;
-    let command = Command {
-        key: None,
-        fingerprint: 0,
-        venue: booking.venue,
-        actor: None,
-        operation: Operation::Order(Box::new(OrderCommand::Leg { booking, step })),
-    };
-    let submitted = call.state.backend.submit(&command, call.deadline).await;
-    submitted.map(drop).map_err(|error| call.command_problem(error))
 }
 
 fn leg_key(order: &OrderId, leg: u16) -> CommandKey {

@@ -4,13 +4,12 @@
 use axum::body::Bytes;
 use axum::response::Response;
 use http::StatusCode;
-use rotunda_booking::command::{Command, LineRequest, Operation};
+use rotunda_booking::command::{Command, LineRequest};
 use rotunda_booking::ids::{BookingId, SlotRef};
 use rotunda_booking::orders::{
-    ExchangeState, Instruction, LegQuote, LegReplyView, LegStep, LegView, OrderCommand, OrderStatus, OrderView, Report,
+    ExchangeState, Instruction, LegQuote, LegReplyView, LegStep, LegView, OrderStatus, OrderView, Report,
 };
 use rotunda_booking::outcome::{Outcome, RefusalCode};
-use rotunda_booking::query::{Answer, Query};
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json, no_store, unexpected_outcome};
 use rotunda_front::idempotency::{Fingerprint, Key};
@@ -19,8 +18,9 @@ use rotunda_payments::worker::Reads;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::counter::must_be_of_own_network;
 use super::view::Order;
-use super::{apply, cluster_problem, find, read, report, respond, respond_later, unknown_order};
+use super::{apply, cluster_problem, find, read, read_leg, report, respond, respond_later, take_leg_step};
 use crate::bookings::{HoldLine, fingerprint_line, line_field, line_requests, too_many_held_places};
 use crate::views::Money;
 
@@ -62,7 +62,7 @@ pub(crate) enum RebookedOrder<'a> {
 ///
 /// The exchange succeeds completely or changes nothing. If the new places cost less, the difference is refunded. If
 /// they cost more, the old tickets stay valid for now, and `exchange` of the response says what is due: begin a payment
-/// as for a new order, and confirm the order afterwards. With status 202 the museum has not answered yet: send the
+/// as for a new order, or take it at a counter, and confirm the order afterwards. With status 202 the museum has not answered yet: send the
 /// request again after `Retry-After`, with the same key.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/rebook", tag = "orders", request_body = RebookOrder,
@@ -85,6 +85,7 @@ pub(crate) async fn rebook(
     let key = key.transpose()?;
     let found = find(&call, &order, None).await?;
     let (leg, booking) = leg_at(&call, &found, request.venue.as_deref())?;
+    must_be_of_own_network(&call, &found, leg)?;
     let mut fingerprint = Fingerprint::of("rebook_order");
     fingerprint.text(&found.id.to_string()).number(u64::from(leg));
     let by_slot = request.slot.is_some();
@@ -204,16 +205,7 @@ async fn quote(
         keeps_prices: record.bundle.is_some(),
         held: holds.rfind(|held| held.venue == booking.venue),
     });
-    let command = Command {
-        key: None,
-        fingerprint: 0,
-        venue: booking.venue,
-        actor: None,
-        operation: Operation::Order(Box::new(OrderCommand::Leg { booking, step })),
-    };
-    // Without the check of the token's venues: a caller who may change the order may change all its bookings.
-    let submitted = call.state.backend.submit(&command, call.deadline).await;
-    match submitted.map_err(|error| call.query_problem(error))?.reply.outcome {
+    match take_leg_step(call, booking, step).await? {
         Outcome::Refused(refusal) => {
             let code = refusal.code;
             Err(Problem::from_refusal(refusal, |line| pointer(code, line, by_slot)))
@@ -265,12 +257,7 @@ fn leg_at(call: &Call, order: &OrderView, venue: Option<&str>) -> Result<(u16, B
 
 /// The booking's lines, all moved to `slot`.
 async fn lines_moved_to(call: &Call, booking: BookingId, slot: &SlotRef) -> Result<Vec<LineRequest>, Problem> {
-    // Without the check of the token's venues: a caller who may change the order may see all its bookings.
-    let query = Query::Booking { booking };
-    let answered = call.state.backend.query(&query, None, call.deadline).await;
-    let Answer::Booking(view) = answered.map_err(|error| call.query_problem(error))?.answer else {
-        return Err(unknown_order("The museum does not know this order's booking."));
-    };
+    let view = read_leg(call, booking).await?;
     let lines = view.lines.into_iter().filter(|line| !line.cancelled);
     let moved = lines.map(|line| LineRequest {
         slot: slot.clone(),

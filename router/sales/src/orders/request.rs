@@ -17,7 +17,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::bookings::max_total::MaxTotal;
-use crate::bookings::{HoldLine, check_channel, fingerprint_line, line_field, line_requests};
+use crate::bookings::{HoldLine, check_channel, fingerprint_line, line_field, must_fit_into_a_booking, parse_lines};
 use crate::catalogue::goods::{self, WantedGood};
 use crate::views::ChannelName;
 
@@ -361,6 +361,7 @@ fn line_legs(
             }
         };
         venues[leg].1.push(Origin::Line(n));
+        must_fit_into_a_booking(venues[leg].1.len())?;
         leg_of_line.push(leg);
         hold_lines.push(HoldLine::new(line.slot, line.unit, line.quantity, line.claim));
     }
@@ -380,7 +381,7 @@ fn line_legs(
             },
         })
         .collect();
-    for (line, leg) in line_requests(call, hold_lines)?.into_iter().zip(leg_of_line) {
+    for (line, leg) in parse_lines(call, hold_lines)?.into_iter().zip(leg_of_line) {
         legs[leg].places.hold.lines.push(line);
     }
     Ok(legs)

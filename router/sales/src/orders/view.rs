@@ -9,7 +9,7 @@ use rotunda_front::call::Call;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::debits::Debits;
+use super::debits_view::Debits;
 use super::refund_terms::RefundTerms;
 use crate::catalogue::goods::GoodLine;
 use crate::views::{Money, Ticket};
@@ -381,7 +381,7 @@ impl<'a> Order<'a> {
                 .zip(&order.refunds)
                 .map(|(refund, record)| Refund::new(refund, record.is_settled, currency))
                 .collect(),
-            refund_terms: RefundTerms::new(bookings, currency, now),
+            refund_terms: RefundTerms::new(order, bookings, currency, now),
             tickets: tickets.collect(),
         }
     }
@@ -419,7 +419,7 @@ fn payments(view: &OrderView) -> Vec<Payment<'_>> {
         redirect_url: record
             .redirect_url
             .as_deref()
-            .filter(|_| pays_now(payment) && payment.state == PaymentState::Open),
+            .filter(|_| pays_now(payment) && payment.state == PaymentState::Open && !payment.declined),
     });
     payments.collect()
 }

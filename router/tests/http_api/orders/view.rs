@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use rotunda_router::config::Config;
 use serde_json::{Value, json};
 
-use super::{PASS, PAYMENT, pay, text};
+use super::{PASS, PAYMENT, TWO_MUSEUMS, pay, text};
 use crate::test_router::{TestRouter, config, hold, key, request};
 
 /// Buys an order, and returns its path.
@@ -68,7 +68,7 @@ async fn refund_terms_say_what_a_cancellation_does() {
         (FIRST_VISIT + 240, false, Value::Null),
     ] {
         let router = TestRouter::with_orders(config()).await;
-        let order = buy(&router, PASS).await;
+        let order = buy(&router, TWO_MUSEUMS).await;
         router.cluster.advance(minutes);
         if is_admitted {
             let code = &router.get(&order).await.json()["tickets"][0]["qr"];

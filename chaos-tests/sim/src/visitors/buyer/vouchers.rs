@@ -39,6 +39,12 @@ impl Buyer {
                 is_paid = view.order.state.due() == 0;
             }
         }
+        if !vouchers.is_empty() && self.rng.per_mille(200) {
+            let (debit, taxes) = (self.rng.below(vouchers.len()) as u16, Vec::new());
+            if let Some(view) = self.report(order, Report::VoucherRemoved { debit, taxes }).await {
+                is_paid = view.order.state.due() == 0;
+            }
+        }
         is_paid
     }
 
@@ -49,11 +55,11 @@ impl Buyer {
     }
 
     pub(super) async fn pay_at_counter(&mut self, order: OrderId) {
-        let payment = match self.rng.per_mille(500) {
-            true => Payment::Cash {
-                drawer: DRAWER.to_owned(),
-            },
-            false => Payment::Card,
+        let drawer = DRAWER.to_owned();
+        let payment = match self.rng.below(5) {
+            0..2 => Payment::Cash { drawer },
+            2..4 => Payment::Card,
+            _ => Payment::Split { drawer, card: 100 },
         };
         self.finish(order, Report::PaidAtCounter(payment)).await;
     }

@@ -28,9 +28,9 @@ pub(super) fn variant(name: &str, number: u8) -> Encodings {
     let encodings = match (name, number) {
         ("Operation", 7 | 18) => encoded(cancel()),
         ("Operation", 9 | 19) => encoded(rebook()),
-        ("Outcome", 10 | 12) => encoded(drawer().prop_map(Outcome::Drawer)),
-        ("Answer", 31 | 32) => encoded(drawer().prop_map(Answer::Drawer)),
-        ("StaffAnswer", 4) => encoded(drawers()),
+        ("Outcome", 10 | 12 | 13) => encoded(drawer().prop_map(Outcome::Drawer)),
+        ("Answer", 31..=33) => encoded(drawer().prop_map(Answer::Drawer)),
+        ("StaffAnswer", 4 | 14) => encoded(drawers()),
         _ => panic!("add a strategy for number {number} of `{name}` here, and to the test below"),
     };
     encodings
@@ -82,19 +82,22 @@ fn drawer() -> impl Strategy<Value = DrawerView> {
         value(),
         value(),
         any::<(i64, i64, u64, Option<i64>)>(),
-        given_back,
+        (given_back.clone(), given_back),
     )
         .prop_map(
-            |(drawer, currency, (opened_at, closed_at), (float, sales, bookings, counted), given_back)| DrawerView {
-                drawer,
-                currency,
-                opened_at,
-                closed_at,
-                float,
-                sales,
-                given_back,
-                bookings,
-                counted,
+            |(drawer, currency, (opened_at, closed_at), (float, sales, bookings, counted), (given_back, moved))| {
+                DrawerView {
+                    drawer,
+                    currency,
+                    opened_at,
+                    closed_at,
+                    float,
+                    sales,
+                    given_back,
+                    moved,
+                    bookings,
+                    counted,
+                }
             },
         )
 }

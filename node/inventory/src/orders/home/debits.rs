@@ -1,20 +1,18 @@
-//! The debits of an order at its home: gift cards, a promo code, and a payment at a counter. See
+//! The debits of an order at its home: gift cards and a promo code. `counter` has payments at a counter. See
 //! [`rotunda_booking::orders::Debit`] for their states.
 
-use rotunda_booking::command::Payment;
+use rotunda_booking::command::Channel;
 use rotunda_booking::ledger::{Account, Reason};
-use rotunda_booking::money;
-use rotunda_booking::orders::{
-    CounterPayment, DebitKind, DebitSource, Event, OrderDiscount, OrderStatus, RefundPurpose, Report,
-};
-use rotunda_booking::outcome::{Refusal, RefusalCode};
+use rotunda_booking::money::{self, Payable};
+use rotunda_booking::orders::{DebitKind, DebitSource, Event, OrderDiscount, OrderRecord, Report};
+use rotunda_booking::outcome::{BookingStatus, Refusal, RefusalCode};
 use rotunda_booking::vouchers::{DiscountTerms, Voucher};
 
 use super::Change;
 use super::preconditions::must_be_payable;
-use crate::drawers;
 use crate::machine::CommandError;
 use crate::orders::legs;
+use crate::vouchers::gift_cards;
 
 /// Maximum number of times that a gift card or promo code is entered for one order.
 const MAX_VOUCHERS: usize = 10;
@@ -29,13 +27,10 @@ impl Change<'_, '_> {
                 debit: *debit,
                 total: *total,
             }),
-            Report::PaidAtCounter(payment) => self.take_at_counter(payment)?,
-            Report::RefundAtCounter(payment) => {
-                for source in &mut self.record.debits {
-                    if let DebitSource::Counter(counter) = source {
-                        counter.refund_by = payment.clone();
-                    }
-                }
+            Report::VoucherRemoved { debit, taxes } => self.remove(*debit, taxes),
+            Report::PaymentRequested(_) if self.record.state.kept_of(DebitKind::GiftCard) > 0 => {
+                let payable = self.payable()?;
+                self.record.state.leave_payable(payable);
             }
             _ => {}
         }
@@ -45,6 +40,26 @@ impl Change<'_, '_> {
     /// The price of the gift cards that the order buys, which other gift cards cannot pay.
     fn excluded(&mut self) -> Result<i64, CommandError> {
         Ok(legs::booking_of(self.transaction, self.id)?.gift_card_total())
+    }
+
+    /// The price of the gift cards that the order has sold, which refunds leave with its other payments. Otherwise a
+    /// buyer could pay for a new card with an old one, by cancelling the tickets that were ordered with it.
+    pub(super) fn gift_cards_sold(&mut self) -> Result<i64, CommandError> {
+        if !self.is_v4() {
+            return Ok(0);
+        }
+        let booking = legs::booking_of(self.transaction, self.id)?;
+        Ok(match booking.status {
+            BookingStatus::Confirmed => booking.gift_card_total(),
+            _ => 0,
+        })
+    }
+
+    fn payable(&mut self) -> Result<Payable, CommandError> {
+        Ok(self
+            .transaction
+            .known_catalogue(self.id.venue)?
+            .payable(self.transaction.rules))
     }
 
     fn enter(&mut self, voucher: &Voucher) -> Result<(), CommandError> {
@@ -83,9 +98,9 @@ impl Change<'_, '_> {
     }
 
     fn record_taken(&mut self, debit: u16, taken: i64, terms: Option<&DiscountTerms>) -> Result<(), CommandError> {
-        let excluded = self.excluded()?;
+        let (excluded, payable) = (self.excluded()?, self.payable()?);
         let record = &mut self.record;
-        let of_lines = terms.map(|terms| record.discounts(terms)).unwrap_or_default();
+        let of_lines = terms.map(|terms| discounts(record, terms, payable)).unwrap_or_default();
         let discounts: Vec<i64> = of_lines.iter().map(|lines| lines.iter().sum()).collect();
         let amount = discounts.iter().sum();
         record.state.apply(Event::DebitTaken {
@@ -94,6 +109,9 @@ impl Change<'_, '_> {
             discounts,
             excluded,
         });
+        if record.channel != Channel::Counter {
+            record.state.leave_payable(payable);
+        }
         let is_new = record.discount.is_none() && record.state.has_discount();
         let Some(terms) = terms.filter(|_| is_new) else {
             return Ok(());
@@ -115,69 +133,71 @@ impl Change<'_, '_> {
         Ok(())
     }
 
-    fn take_at_counter(&mut self, payment: &Payment) -> Result<(), CommandError> {
-        let state = &self.record.state;
-        // A repeated request takes nothing.
-        if (OrderStatus::Pinning..=OrderStatus::Done).contains(&state.status) {
-            return Ok(());
+    /// Takes a voucher off the order, unless that has happened.
+    fn remove(&mut self, debit: u16, taxes: &[Vec<i64>]) {
+        let record = &mut self.record;
+        if record.state.kept(debit) == 0 {
+            return;
         }
-        must_be_payable(state)?;
-        let due = state.due();
-        if due > 0 {
-            if let Payment::Cash { drawer } = payment {
-                drawers::take(self.transaction, self.id.venue, drawer, due)?;
+        record.state.release_debit(debit);
+        record
+            .state
+            .payments
+            .iter_mut()
+            .for_each(|payment| payment.declined = true);
+        let Some(discount) = record.discount.take_if(|discount| discount.debit == debit) else {
+            return;
+        };
+        let legs = record.legs.iter_mut().zip(&mut record.state.legs);
+        for (((leg, price), discounts), taxes) in legs
+            .zip(&discount.lines)
+            .zip(taxes.iter().chain(std::iter::repeat(&Vec::new())))
+        {
+            price.total += discounts.iter().sum::<i64>();
+            for (index, (line, discount)) in leg.held_lines.iter_mut().zip(discounts).enumerate() {
+                line.total += discount;
+                line.tax = taxes.get(index).copied().unwrap_or(line.tax);
             }
-            self.post(Reason::Payment, account_of(payment), Account::Clearing, due)?;
-            self.record.debits.push(DebitSource::Counter(CounterPayment {
-                paid_by: payment.clone(),
-                refund_by: payment.clone(),
-                owed: 0,
-            }));
         }
-        self.record.state.apply(Event::DebitRequested {
-            kind: DebitKind::Counter,
-            wanted: due,
-        });
+    }
+
+    /// Frees the use of the promo code once venues have cancelled all places that had its discount.
+    pub(super) fn release_unused_code(&mut self) -> Result<(), CommandError> {
+        let first = legs::booking_of(self.transaction, self.id)?;
+        let (state, Some(discount)) = (&mut self.record.state, &self.record.discount) else {
+            return Ok(());
+        };
+        let is_gone = |leg: u16| match leg {
+            0 => first.status == BookingStatus::Cancelled || first.remaining_lines().next().is_none(),
+            // The home knows only the price of another leg, which is nothing from the start if the code pays for all.
+            _ => {
+                let mut cancellations = state.cancellations.iter();
+                state.remaining_price(leg) == 0
+                    && cancellations.any(|known| known.leg == leg && known.by_venue.is_some())
+            }
+        };
+        let mut legs = (0u16..).zip(&discount.lines);
+        if legs.all(|(leg, lines)| lines.iter().all(|discount| *discount == 0) || is_gone(leg)) {
+            state.release_debit(discount.debit);
+        }
         Ok(())
     }
 
-    /// Returns the new credits of a payment at the counter. Money leaves the drawer or the terminal only if staff are
-    /// there to hand it out: when they cancel, or when the order fails as they sell it. Otherwise the buyer is owed it.
-    pub(super) fn return_at_counter(&mut self) -> Result<(), CommandError> {
-        for index in self.before.state.credits.len()..self.record.state.credits.len() {
-            let state = &self.record.state;
-            let credit = state.credits[index].clone();
-            let Some(DebitSource::Counter(counter)) = self.record.debits.get_mut(usize::from(credit.debit)) else {
-                continue;
-            };
-            let is_attended = match credit.purpose {
-                RefundPurpose::Unused(_) => true,
-                RefundPurpose::Cancellation(index) => state.cancellations[usize::from(index)].by_staff,
-                RefundPurpose::Exchange(_) => false,
-            };
-            let mut account = Account::Takings;
-            if is_attended {
-                let paid = match &counter.refund_by {
-                    Payment::Cash { drawer } => {
-                        drawers::move_cash(self.transaction, self.id.venue, drawer, -credit.amount)
-                    }
-                    Payment::Card => Ok(()),
-                };
-                match paid {
-                    Ok(()) => account = account_of(&counter.refund_by),
-                    // The drawer is closed, or has too little.
-                    Err(CommandError::Refused(_)) => {}
-                    Err(error) => return Err(error),
-                }
+    /// Blocks the gift cards that the order has sold while the buyer disputes its payment, and if the buyer wins.
+    pub(super) fn follow_dispute(&mut self) -> Result<(), CommandError> {
+        let is_disputed = |record: &OrderRecord| {
+            let payment = record
+                .state
+                .paid_by
+                .and_then(|index| record.payments.get(usize::from(index)));
+            payment.is_some_and(|payment| payment.is_disputed)
+        };
+        let is_blocked = is_disputed(&self.record);
+        if is_blocked != is_disputed(&self.before) {
+            let booking = legs::booking_of(self.transaction, self.id)?;
+            for code in booking.goods().iter().filter_map(|good| good.gift_card) {
+                gift_cards::set_blocked(self.transaction, code, is_blocked)?;
             }
-            if account == Account::Takings {
-                counter.owed += credit.amount;
-            }
-            self.post(Reason::Refund, Account::Clearing, account, credit.amount)?;
-            self.record.state.apply(Event::DebitReturned {
-                debit: credit.debit,
-                total: i64::MAX,
-            });
         }
         Ok(())
     }
@@ -203,9 +223,20 @@ impl Change<'_, '_> {
     }
 }
 
-const fn account_of(payment: &Payment) -> Account {
-    match payment {
-        Payment::Cash { .. } => Account::Cash,
-        Payment::Card => Account::Card,
+/// What the terms take off each line of each leg. If that would leave less than a provider takes, the places are free.
+fn discounts(record: &OrderRecord, terms: &DiscountTerms, payable: Payable) -> Vec<Vec<i64>> {
+    let sum = |lines: &[Vec<i64>]| lines.iter().flatten().sum::<i64>();
+    let discounts = record.discounts(terms, payable.step);
+    let prices = record
+        .legs
+        .iter()
+        .map(|leg| leg.held_lines.iter().map(|line| line.total).collect());
+    let prices: Vec<Vec<i64>> = prices.collect();
+    let (total, discount) = (record.state.total(), sum(&discounts));
+    let is_waived = discount > 0 && total - discount < payable.minimum && sum(&prices) == total;
+    if is_waived && record.channel != Channel::Counter {
+        prices
+    } else {
+        discounts
     }
 }

@@ -2,6 +2,7 @@
 //! state and the next one, so a repeated report adds none.
 
 use rotunda_booking::orders::{CancellationState, ExchangeState, OrderStatus, RefundPurpose, RefundState};
+use rotunda_booking::relay::OrderChange;
 
 use super::Change;
 use crate::outbox::{self, Event};
@@ -39,6 +40,10 @@ impl Change<'_, '_> {
                     RefundState::Requested | RefundState::Pending => {}
                 }
             }
+        }
+        let refunded = self.handed_out + after.refunded_to_gift_cards() - before.refunded_to_gift_cards();
+        if refunded > 0 && self.is_v4() {
+            events.push(Event::OrderRefunded(seq, OrderChange::WITHOUT_PROVIDER, refunded));
         }
         for event in events {
             outbox::emit(self.transaction, self.id.venue, event);

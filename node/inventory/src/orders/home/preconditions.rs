@@ -11,14 +11,14 @@ use super::MAX_TEXT;
 /// Maximum number of payments that a buyer can begin for one order.
 const MAX_PAYMENTS: usize = 16;
 /// Maximum number of cancellations of one order, after which requests for more are refused. Those that venues make by
-/// themselves count, but are never refused.
+/// themselves count, but are never refused. Staff have as many again, so that a buyer cannot lock an order.
 const MAX_CANCELLATIONS: usize = 256;
 /// Maximum number of exchanges of one order, after which requests for more are refused.
 const MAX_EXCHANGES: usize = 64;
 
 /// Refuses requests of the buyer that the order's state does not allow. Reports of workers are never refused: if they
 /// are late, the state ignores them.
-pub(super) fn must_be_possible(order: &OrderRecord, report: &Report) -> Result<(), Refusal> {
+pub(super) fn must_be_possible(order: &OrderRecord, report: &Report, by_staff: bool) -> Result<(), Refusal> {
     use OrderStatus::{Aborted, Aborting, Capturing, Committed, Done, Lapsed, Open, Pinning};
     let state = &order.state;
     let refuse = |code, detail: &str| Err(Refusal::new(code, detail));
@@ -52,6 +52,7 @@ pub(super) fn must_be_possible(order: &OrderRecord, report: &Report) -> Result<(
             }
             Ok(())
         }
+        Report::VoucherRemoved { .. } => must_be_payable(state),
         Report::ConfirmedFree => match state.status {
             Open if state.due() != 0 => refuse(
                 RefusalCode::PaymentRequired,
@@ -90,7 +91,7 @@ pub(super) fn must_be_possible(order: &OrderRecord, report: &Report) -> Result<(
             ),
             _ => Ok(()),
         },
-        Report::CancellationRequested { legs } => {
+        Report::CancellationRequested { legs } | Report::CancellationChecked { legs, .. } => {
             match state.status {
                 Capturing | Committed | Done => {}
                 Open | Lapsed => {
@@ -115,7 +116,7 @@ pub(super) fn must_be_possible(order: &OrderRecord, report: &Report) -> Result<(
             if state.is_exchanging() {
                 return refuse(RefusalCode::OrderState, EXCHANGING);
             }
-            if state.cancellations.len() + legs.len() > MAX_CANCELLATIONS {
+            if state.cancellations.len() + legs.len() > MAX_CANCELLATIONS * (1 + usize::from(by_staff)) {
                 return refuse(RefusalCode::TooLarge, "too much of the order was cancelled already");
             }
             let has_lines = |(leg, lines): &(u16, Vec<u16>)| {

@@ -14,7 +14,7 @@ use crate::machine::CommandError;
 const MAX_FEES: usize = 64;
 
 impl Change<'_, '_> {
-    pub(super) fn apply(&mut self, report: &Report, by_staff: bool) {
+    pub(super) fn apply(&mut self, report: &Report, by_staff: bool) -> Result<(), CommandError> {
         let now = self.transaction.now;
         let record = &mut self.record;
         let event = match report {
@@ -72,7 +72,7 @@ impl Change<'_, '_> {
                 redirect_url,
             } => {
                 let Some(known) = record.payments.get_mut(usize::from(*payment)) else {
-                    return;
+                    return Ok(());
                 };
                 // Two workers may have created two payments, in different rounds. The buyer must get the address of the
                 // one that workers read.
@@ -93,7 +93,7 @@ impl Change<'_, '_> {
                 if record.payments.get(usize::from(*payment)).is_none_or(is_created) {
                     // The payment exists: another worker's request has created it, earlier or with another
                     // idempotency key.
-                    return;
+                    return Ok(());
                 }
                 Event::PaymentRead {
                     payment: *payment,
@@ -111,7 +111,7 @@ impl Change<'_, '_> {
                 fees,
             } => {
                 let Some(known) = record.payments.get_mut(usize::from(*payment)) else {
-                    return;
+                    return Ok(());
                 };
                 fees.iter().for_each(|fee| add_fee(known, fee));
                 if transaction_id.is_some() {
@@ -135,7 +135,7 @@ impl Change<'_, '_> {
                 if let Some(known) = record.payments.get_mut(usize::from(*payment)) {
                     add_fee(known, fee);
                 }
-                return;
+                return Ok(());
             }
             Report::PaymentRoundEnded { payment, round } => {
                 if let Some(known) = record.payments.get_mut(usize::from(*payment))
@@ -144,7 +144,7 @@ impl Change<'_, '_> {
                     known.round = known.round.saturating_add(1);
                     known.round_began = now;
                 }
-                return;
+                return Ok(());
             }
             Report::RefundAnswered {
                 refund,
@@ -170,7 +170,7 @@ impl Change<'_, '_> {
                     answer: *answer,
                 }
             }
-            Report::CancellationRequested { legs } => {
+            Report::CancellationRequested { legs } | Report::CancellationChecked { legs, .. } => {
                 for (leg, lines) in legs {
                     record.state.apply(Event::CancellationRequested {
                         leg: *leg,
@@ -178,14 +178,14 @@ impl Change<'_, '_> {
                         by_staff,
                     });
                 }
-                return;
+                return Ok(());
             }
             Report::ExchangeRequested { leg, .. } => Event::ExchangeRequested { leg: *leg },
             Report::ExchangeHeld { exchange, booking } => {
                 if let Some(known) = record.exchanges.get_mut(usize::from(*exchange)) {
                     known.held = Some(*booking);
                 }
-                return;
+                return Ok(());
             }
             Report::ExchangeAnswered {
                 exchange,
@@ -206,13 +206,14 @@ impl Change<'_, '_> {
                 }
             }
             // `Change::extend` has moved the deadline. The state stays the same.
-            Report::Extended { .. } => return,
-            // See `Change::apply_to_debits`.
+            Report::Extended { .. } => return Ok(()),
+            // See `Change::apply_to_debits` and `Change::apply_to_counter`.
             Report::VoucherEntered(_)
+            | Report::VoucherRemoved { .. }
             | Report::DebitTaken { .. }
             | Report::DebitReturned { .. }
             | Report::PaidAtCounter(_)
-            | Report::RefundAtCounter(_) => return,
+            | Report::RefundAtCounter(_) => return Ok(()),
             Report::CaptureDeclined { payment } => Event::CaptureDeclined { payment: *payment },
             Report::ConfirmedFree => Event::ConfirmedFree,
             Report::LegAnswered { leg, reply } => Event::LegAnswered {
@@ -233,7 +234,14 @@ impl Change<'_, '_> {
                 worth: *worth,
             },
         };
-        record.state.apply(event);
+        let is_by_venue = matches!(event, Event::VenueCancelled { .. });
+        let may_refund = is_by_venue || matches!(event, Event::LegCancelled { .. } | Event::ExchangeAnswered { .. });
+        let reserved = if may_refund { self.gift_cards_sold()? } else { 0 };
+        self.record.state.apply_reserving(event, reserved);
+        if is_by_venue && self.is_v4() {
+            self.release_unused_code()?;
+        }
+        Ok(())
     }
 
     /// Stores the new places of an exchange that was requested just now, and forgets those of exchanges that have

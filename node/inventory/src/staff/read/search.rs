@@ -114,7 +114,7 @@ fn found(venue: &Venue<'_>, seq: u64, booking: &Booking) -> Result<FoundBooking,
     let paid_by = match (booking.confirmed_at, &booking.order, &booking.cash) {
         (None, ..) => None,
         (_, Some(_), _) => Some(PaidBy::Order),
-        (_, _, Some(cash)) => Some(PaidBy::Cash(Some(cash.drawer.clone()))),
+        (_, _, Some(cash)) if !cash.drawer.is_empty() => Some(PaidBy::Cash(Some(cash.drawer.clone()))),
         (Some(at), ..) => Some(paid_by_journal(venue, seq, at)?),
     };
     Ok(FoundBooking {

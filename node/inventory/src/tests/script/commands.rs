@@ -102,9 +102,15 @@ impl World {
                 let (drawer, cash) = (words[1].to_owned(), words[2].parse().unwrap());
                 match words[0] {
                     "open" => Operation::OpenDrawer { drawer, float: cash },
+                    "move" => Operation::MoveCash {
+                        drawer,
+                        amount: cash,
+                        note: String::new(),
+                    },
                     _ => Operation::CloseDrawer { drawer, counted: cash },
                 }
             }
+            "update-owed" | "settle-owed" => Operation::Owed(self.owed_command(words)),
             "release" => Operation::Release {
                 booking: self.booking(words[0]),
             },

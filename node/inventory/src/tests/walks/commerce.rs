@@ -33,6 +33,7 @@ pub(super) enum CommerceAction {
     ChangeLimit,
     EnterCard,
     EnterCode,
+    RemoveVoucher,
     PayAtCounter,
     /// Staff cancel the first leg of an order, or its good.
     CancelAtCounter,
@@ -50,6 +51,7 @@ pub(super) fn commerce_step() -> impl Strategy<Value = Step> {
         1 => Just(ChangeLimit),
         6 => Just(EnterCard),
         4 => Just(EnterCode),
+        1 => Just(RemoveVoucher),
         3 => Just(PayAtCounter),
         2 => Just(CancelAtCounter),
     ];
@@ -174,6 +176,10 @@ impl Walk {
                 let code = pick(self.promo_codes(), choice)?.code;
                 Report::VoucherEntered(Voucher::PromoCode { venue: VENUE, code })
             }
+            CommerceAction::RemoveVoucher => Report::VoucherRemoved {
+                debit: (choice / 4 % 2) as u16,
+                taxes: Vec::new(),
+            },
             CommerceAction::PayAtCounter => Report::PaidAtCounter(random_payment(choice / 4).unwrap_or(Payment::Card)),
             _ => Report::CancellationRequested {
                 legs: vec![(0, [vec![], vec![FIRST_LINE]][choice / 4 % 2].clone())],

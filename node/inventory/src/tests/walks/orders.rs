@@ -349,6 +349,7 @@ impl Walk {
                         | Report::CancellationRequested { .. }
                         | Report::ExchangeRequested { .. }
                         | Report::VoucherEntered(_)
+                        | Report::VoucherRemoved { .. }
                         | Report::PaidAtCounter(_)
                 );
                 assert!(is_request, "a worker's {report:?} was refused: {refusal:?}");

@@ -8,11 +8,13 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use rotunda_booking::command::Operation;
 use rotunda_booking::ids::VenueNo;
-use rotunda_booking::orders::{CancellationState, Contact, ExchangeState, OrderRecord, OrderStatus, RefundState};
+use rotunda_booking::orders::{
+    CancellationState, Contact, ExchangeState, OrderRecord, OrderStatus, RefundPurpose, RefundState,
+};
 use rotunda_booking::query::{Answer, EventKind, EventPosition, Query};
 use rotunda_booking::relay::{
-    Checkpoint, DisabledReason, FeedEvent, MailTemplate, NewSubscription, Progress, RelayAnswer, RelayCommand,
-    RelayQuery, Secrets, SinkId, Subscription, SubscriptionChange, Target, Undelivered,
+    Checkpoint, DisabledReason, FeedEvent, MailTemplate, NewSubscription, OrderChange, Progress, RelayAnswer,
+    RelayCommand, RelayQuery, Secrets, SinkId, Subscription, SubscriptionChange, Target, Undelivered,
 };
 use rotunda_booking::time::{MINUTE, Timestamp};
 
@@ -271,10 +273,11 @@ fn check_reminders(events: &[FeedEvent]) {
 
 /// Each step of an order has exactly one event, although workers have repeated their reports.
 fn check_order(record: &OrderRecord, seq: u64, events: &[FeedEvent]) {
-    let of_kind = |kind| {
+    let all_of = |kind| {
         let events = events.iter().filter(move |event| event.view.kind == kind);
         events.filter_map(|event| event.order).filter(|order| order.seq == seq)
     };
+    let of_kind = |kind| all_of(kind).filter(|order| order.index != OrderChange::WITHOUT_PROVIDER);
     let indexes = |kind| {
         let mut indexes: Vec<_> = of_kind(kind).map(|order| usize::from(order.index)).collect();
         indexes.sort_unstable();
@@ -305,6 +308,21 @@ fn check_order(record: &OrderRecord, seq: u64, events: &[FeedEvent]) {
         assert_eq!(
             sum(kind),
             refunds.iter().map(|index| order.refunds[*index].amount).sum::<i64>()
+        );
+    }
+    if is_done && order.instructions().is_empty() {
+        let by_provider = sum(EventKind::OrderRefunded);
+        let refunded: i64 = all_of(EventKind::OrderRefunded)
+            .map(|order| order.amount.unwrap())
+            .sum();
+        let credits = order
+            .credits
+            .iter()
+            .filter(|credit| !matches!(credit.purpose, RefundPurpose::Unused(_)));
+        let credited: i64 = credits.map(|credit| credit.amount).sum();
+        assert!(
+            (credited - record.owed()..=credited).contains(&(refunded - by_provider)),
+            "gift cards and counters have refunded what their events say, apart from what is owed: {record:?}"
         );
     }
     let changes = of_kind(EventKind::OrderContactChanged).count();

@@ -93,8 +93,14 @@ fn hledger_account(venue: &VenueDefinition, account: Account, rate: Option<u32>)
     let group = match account {
         Account::Sales | Account::Donations => "revenues",
         Account::Tax | Account::GiftCards => "liabilities",
-        Account::Fees | Account::CashDifference | Account::Goodwill => "expenses",
-        Account::Takings | Account::Cash | Account::Card | Account::Provider | Account::Clearing => "assets",
+        Account::Fees | Account::CashDifference | Account::Goodwill | Account::Rounding => "expenses",
+        Account::Takings
+        | Account::Cash
+        | Account::Card
+        | Account::Provider
+        | Account::Clearing
+        | Account::Safe
+        | Account::Bank => "assets",
     };
     match (account, rate) {
         (Account::Sales | Account::Tax, Some(rate)) => format!("{group}:{}:{}%", account.as_str(), percent(rate)),

@@ -1,0 +1,96 @@
+//! Asks all museums of an order whether they would cancel, before the order records a cancellation. So a refused
+//! request changes nothing at any of them.
+
+use futures::future::try_join_all;
+use rotunda_booking::orders::{CancellationCheck, LegReplyView, LegStep, OrderStatus, OrderView};
+use rotunda_booking::outcome::{BookingStatus, BookingView, Outcome, Refusal, RefusalCode};
+use rotunda_front::call::{Call, unexpected_outcome};
+use rotunda_front::problem::Problem;
+
+use super::{read_legs, take_leg_step};
+
+/// The lines of a refusal have their numbers in the order.
+pub(super) async fn check(
+    call: &Call,
+    order: &OrderView,
+    legs: &[(u16, Vec<u16>)],
+) -> Result<CancellationCheck, Problem> {
+    let refused = |Refusal {
+                       code, detail, lines, ..
+                   }| {
+        Ok(CancellationCheck::Refused {
+            code: code as u8,
+            detail,
+            lines,
+        })
+    };
+    if let Some(refusal) = refusal_to_split_bundle(call, order, legs).await? {
+        return refused(refusal);
+    }
+    let record = &order.order;
+    // The order refuses by itself, or its museums have no tickets to cancel yet.
+    if record.state.status != OrderStatus::Done {
+        return Ok(CancellationCheck::Refunds(0));
+    }
+    let by_staff = call.caller.role().is_staff();
+    let ask = |(leg, lines): &(u16, Vec<u16>)| {
+        let (leg, lines) = (*leg, lines.clone());
+        let booking = record.legs[usize::from(leg)].booking?;
+        Some(async move {
+            Ok::<_, Problem>((
+                leg,
+                take_leg_step(call, booking, LegStep::CheckCancel { lines, by_staff }).await?,
+            ))
+        })
+    };
+    let asked: Vec<_> = legs.iter().filter_map(ask).collect();
+    let mut worth = None;
+    for (leg, outcome) in try_join_all(asked).await? {
+        match outcome {
+            Outcome::Refused(mut refusal) => {
+                let first: u16 = record.legs[..usize::from(leg)].iter().map(|leg| leg.lines).sum();
+                refusal.lines.iter_mut().for_each(|problem| problem.line += first);
+                return refused(refusal);
+            }
+            Outcome::Leg(view) => {
+                if let Some(LegReplyView::Quoted(amount)) = view.reply {
+                    *worth.get_or_insert(0) += amount;
+                }
+            }
+            other => return Err(unexpected_outcome(&other)),
+        }
+    }
+    match worth {
+        Some(worth) => Ok(CancellationCheck::Refunds(worth)),
+        None => refused(Refusal::new(
+            RefusalCode::AlreadyCancelled,
+            "All these places were cancelled before.",
+        )),
+    }
+}
+
+/// The price of a bundle is for all its museums, so a buyer cancels the same visitors at each that has places left.
+pub(super) async fn refusal_to_split_bundle(
+    call: &Call,
+    order: &OrderView,
+    legs: &[(u16, Vec<u16>)],
+) -> Result<Option<Refusal>, Problem> {
+    if order.order.bundle.is_none() || call.caller.role().is_staff() {
+        return Ok(None);
+    }
+    // For each remaining line of a leg: whether the request cancels it.
+    let selection = |(index, booking): (u16, BookingView)| -> Vec<bool> {
+        let named = legs.iter().find(|(leg, _)| *leg == index).map(|(_, lines)| lines);
+        let remaining = (0u16..).zip(&booking.lines);
+        let remaining = remaining.filter(|(_, line)| !line.cancelled && booking.status != BookingStatus::Cancelled);
+        remaining
+            .map(|(line, _)| named.is_some_and(|lines| lines.is_empty() || lines.contains(&line)))
+            .collect()
+    };
+    let selections = (0u16..).zip(read_legs(call, order).await?).map(selection);
+    let selections: Vec<Vec<bool>> = selections.filter(|selection| !selection.is_empty()).collect();
+    let has = |value| selections.iter().flatten().any(|selected| *selected == value);
+    let is_split = has(true) && has(false) && selections.windows(2).any(|pair| pair[0] != pair[1]);
+    let detail = "the price of a bundle is for all its museums; cancel the same tickets at each, or ask the museum";
+    Ok(is_split.then(|| Refusal::new(RefusalCode::StaffOnly, detail)))
+}
