@@ -338,6 +338,11 @@ pub(crate) struct Order {
 }
 
 impl Order {
+    /// Whether the order has a promo code or a gift card.
+    pub(crate) fn has_codes(&self) -> bool {
+        self.discount.is_some() || !self.gift_cards.is_empty()
+    }
+
     /// What is left to pay of an open order, in minor units.
     pub(crate) fn due(&self) -> i64 {
         self.due.as_ref().unwrap_or(&self.total).amount
@@ -397,6 +402,9 @@ pub(crate) struct GoodLine {
     pub(crate) tax: Money,
     pub(crate) cancelled: bool,
     pub(crate) gift_card: Option<String>,
+    /// When the gift card ends. Only the order's page looks it up.
+    #[serde(skip)]
+    pub(crate) ends: Option<Timestamp>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -420,8 +428,10 @@ pub(crate) struct Refund {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct RefundTerms {
-    /// The items that can still be cancelled or changed.
+    /// The items that can still be cancelled or changed. Empty for a pass that can only be changed.
     pub(crate) lines: Vec<u16>,
+    /// The museums whose places can still be changed.
+    pub(crate) venues: Vec<String>,
     pub(crate) until: Parsed<Moment>,
     pub(crate) amount: Money,
 }

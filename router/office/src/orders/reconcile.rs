@@ -155,7 +155,8 @@ const fn explain(difference: Difference) -> (&'static str, &'static str) {
         Difference::ChargedBack => (
             "charged_back",
             "The buyer's bank has taken the money back. Answer the dispute in the provider's dashboard. If the museum \
-             loses before the visit, cancel the order and run `rotunda payments settle`; after it, write the amount off.",
+             loses before the visit, cancel the order and run `rotunda payments settle`; after it, write the amount off. \
+             Gift cards that it has bought are blocked; if one was used before, cancel only the other `lines`.",
         ),
     }
 }

@@ -2,6 +2,8 @@
 //! it is not cached.
 
 use http::Method;
+use jiff::Span;
+use jiff::civil::{Date, DateTime};
 use maud::{Markup, html};
 use rotunda_languages::t;
 use serde_json::json;
@@ -68,7 +70,10 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
             @if let Some(text) = &card.description { p.lead { (catalogue_text(language, text, tag)) } }
             p {
                 (t!(language, "gift-card-how"))
-                @if let Some(months) = card.valid_months { " " (t!(language, "gift-card-valid", months = months)) }
+                @if let Some(months) = card.valid_months {
+                    " " (t!(language, "gift-card-valid", months = months))
+                    @if let Some(end) = end_of_card(venue.local(visit.now).date(), months) { " " (language.valid_until(end)) }
+                }
             }
         }
         form #buy method="post" action=(visit.path()) {
@@ -83,6 +88,14 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     };
     let title = language.list([&card.name, &venue.name].map(|text| language.isolate(text)));
     Ok(Frame::of(visit, &venue, title).render(visit, &main))
+}
+
+/// The local midnight at which a card ends that is bought today. If the last month is too short, the card lasts through
+/// the first day of the next one.
+fn end_of_card(today: Date, months: u32) -> Option<DateTime> {
+    let day = today.checked_add(Span::new().try_months(months).ok()?).ok()?;
+    let last = if day.day() < today.day() { day.tomorrow().ok()? } else { day };
+    Some(last.tomorrow().ok()?.into())
 }
 
 /// Places the order, or leads back to the form.

@@ -30,8 +30,9 @@ use crate::model::{Good, GoodLine, Item, Moment, Order, OrderStatus, Product, Un
 use crate::response::Response;
 
 /// The texts that the field `note` of an order's address may name. A form that was refused leads there.
-const NOTES: [&str; 7] = [
+const NOTES: [&str; 8] = [
     "note-cancel-refused",
+    "note-card-blocked",
     "note-changed",
     "note-no-more-time",
     "note-no-provider",
@@ -96,6 +97,7 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     }
     let mut purchase = Purchase::of(visit, order).await?;
     purchase.documents = invoices::for_order_page(visit, &purchase).await;
+    goods::look_up_gift_cards(visit, &mut purchase).await;
     Ok(match purchase.order.status {
         OrderStatus::Done if purchase.entries().is_empty() => goods::page(visit, &purchase),
         OrderStatus::Done => tickets::page(visit, &purchase, is_payment_unknown),
@@ -159,7 +161,8 @@ impl Purchase {
         };
         let (mut has_others, mut tax) = (false, 0_i64);
         for leg in &mut self.order.legs {
-            let is_refundable = |item: &Item| terms.lines.contains(&item.line);
+            let only_moves = terms.lines.is_empty() && terms.venues.contains(&leg.venue);
+            let is_refundable = |item: &Item| terms.lines.contains(&item.line) || only_moves && !item.cancelled;
             has_others |= leg.items.iter().any(|item| !item.cancelled && !is_refundable(item));
             leg.items.retain(is_refundable);
             tax = leg

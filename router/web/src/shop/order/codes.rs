@@ -1,22 +1,35 @@
 //! Gift cards and promo codes on the page of a hold. One field takes both, because buyers do not tell them apart.
 
-use http::StatusCode;
+use http::{Method, StatusCode};
 use maud::{Markup, html};
 use rotunda_languages::{Language, t};
 use serde_json::json;
 
 use super::held::{self, Wrong};
-use super::{Purchase, back_to_order, command, read};
+use super::{Purchase, api_path, back_to_order, command, read};
 use crate::api::Failure;
-use crate::model::{OrderId, OrderStatus};
+use crate::model::{Order, OrderId, OrderStatus};
 use crate::response::ResponseExt as _;
 use crate::shop::Outcome;
 use crate::shop::layout::send_status;
-use crate::shop::visit::Visit;
+use crate::shop::visit::{Visit, checked};
 
-/// The form, folded away unless a code was refused.
-pub(super) fn form(language: &Language, address: &str, refused: Option<&str>) -> Markup {
+/// The value of the field `remove` for the promo code. That for a gift card is the end of its code.
+const PROMO_CODE: &str = "promo-code";
+
+/// Buttons that take the order's codes off, and the form for another one, which is folded away unless a code was refused.
+pub(super) fn form(language: &Language, order: &Order, address: &str, refused: Option<&str>) -> Markup {
     html! {
+        @if order.has_codes() {
+            form.row method="post" action={ (address) "/code" } {
+                @if let Some(discount) = &order.discount {
+                    button name="remove" value=(PROMO_CODE) { (t!(language, "code-remove", code = language.isolate(&discount.code))) }
+                }
+                @for card in &order.gift_cards {
+                    button name="remove" value=(card.last4) { (t!(language, "code-remove-card", last4 = language.isolate(&card.last4))) }
+                }
+            }
+        }
         details open[refused.is_some()] {
             summary { (t!(language, "code-question")) }
             form.redeem method="post" action={ (address) "/code" } {
@@ -60,7 +73,22 @@ pub(super) fn returned(language: &Language, purchase: &Purchase) -> Markup {
     }
 }
 
+async fn remove(visit: &Visit<'_>, code: &str) -> Outcome {
+    let path = match code {
+        PROMO_CODE => format!("{}/promo-code", api_path(visit)?),
+        last4 => format!("{}/gift-cards/{}", api_path(visit)?, checked(last4)?),
+    };
+    match visit.api.send(Method::DELETE, &path, None, &json!({})).await {
+        // After a refusal the order's page shows what has become of the order.
+        Ok(OrderId { .. }) | Err(Failure::Refused(_)) => Ok(back_to_order(visit, None)),
+        Err(failure) => Err(failure),
+    }
+}
+
 pub(in crate::shop) async fn enter(visit: &Visit<'_>) -> Outcome {
+    if let Some(code) = visit.field("remove") {
+        return remove(visit, code).await;
+    }
     let typed = visit.field("code").unwrap_or_default();
     let body = json!({ "code": typed });
     let entered = match command(visit, "gift-cards", &body).await {

@@ -1,12 +1,15 @@
 //! The goods of an order: their rows in the bill, their section on the page of a paid order, and the page of a paid
 //! order that has no tickets.
 
+use http::Method;
 use maud::{Markup, html};
 use rotunda_languages::{Language, t};
+use serde::Deserialize;
+use serde_json::json;
 
 use super::tickets::with_codes;
 use super::{Purchase, bill, note};
-use crate::model::{GoodKind, GoodLine};
+use crate::model::{GoodKind, GoodLine, Moment, Parsed};
 use crate::response::Response;
 use crate::shop::layout::{Frame, venue_name};
 use crate::shop::visit::Visit;
@@ -27,6 +30,21 @@ impl Purchase {
     fn name_of<'a>(&'a self, line: &'a GoodLine) -> &'a str {
         let good = self.goods.iter().find(|good| good.id == line.good);
         good.map_or(&line.name, |good| &good.name)
+    }
+}
+
+/// Finds out when the gift cards of a paid order end. The page is shown without that if the lookup fails.
+pub(super) async fn look_up_gift_cards(visit: &Visit<'_>, purchase: &mut Purchase) {
+    #[derive(Deserialize)]
+    struct Card {
+        expires_at: Option<Parsed<Moment>>,
+    }
+    for line in purchase.order.goods.iter_mut().filter(|line| !line.cancelled) {
+        if let Some(code) = &line.gift_card {
+            let body = json!({ "code": code });
+            let card = visit.api.send::<Card>(Method::POST, "/v1/gift-card-lookups", None, &body).await;
+            line.ends = card.ok().and_then(|card| Some(card.expires_at?.0.instant));
+        }
     }
 }
 
@@ -55,6 +73,7 @@ pub(super) fn sections(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
                         (plate::band(home))
                         h2 { bdi { (purchase.name_of(card)) } " " span { (money(card)) } }
                         p { code dir="ltr" translate="no" { (card.gift_card.as_deref().unwrap_or_default()) } }
+                        @if let Some(end) = card.ends { p { (language.valid_until(home.local(end).datetime())) } }
                     }
                 }
                 p { (t!(language, "gift-card-use")) }

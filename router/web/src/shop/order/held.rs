@@ -78,7 +78,7 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong: Option<Wrong<'
                 data-extended=(t!(language, "extended")) {}
         }
         (bill::section(visit, purchase))
-        @if order.due() > 0 && !purchase.has_only_gift_cards() { (codes::form(language, &address, wrong_code.map(|(typed, _)| typed))) }
+        @if (order.due() > 0 || order.has_codes()) && !purchase.has_only_gift_cards() { (codes::form(language, order, &address, wrong_code.map(|(typed, _)| typed))) }
         form.pay method="post" action={ (address) "/pay" } {
             (key())
             @if visit.settings.stores_contacts {

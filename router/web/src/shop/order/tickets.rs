@@ -88,12 +88,13 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, is_payment_unknown: b
                     @let until = language.day_and_time(terms.until.0.local);
                     @let amount = language.money(terms.amount.amount, purchase.currency());
                     p {
-                        @if terms.amount.amount == 0 { (t!(language, "terms-of-change-free", until = until)) }
+                        @if terms.lines.is_empty() { (t!(language, "terms-of-used-pass", until = until)) }
+                        @else if terms.amount.amount == 0 { (t!(language, "terms-of-change-free", until = until)) }
                         @else { (t!(language, "terms-of-change", until = until, amount = amount)) }
                     }
                     p.row {
                         a.button href={ (address) "/change" } { (t!(language, "change")) }
-                        a.button href={ (address) "/cancel" } { (t!(language, "cancel")) }
+                        @if !terms.lines.is_empty() { a.button href={ (address) "/cancel" } { (t!(language, "cancel")) } }
                     }
                 }
                 None => p { (t!(language, "note-too-late")) },
