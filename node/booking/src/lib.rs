@@ -20,6 +20,7 @@ extern crate self as rotunda_booking;
 pub mod admission;
 pub mod audit_log;
 pub mod calendar;
+pub mod calendar_entries;
 pub mod catalogue;
 pub mod claim;
 pub mod codec;

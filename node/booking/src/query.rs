@@ -5,6 +5,7 @@ mod event_kind;
 pub use self::event_kind::EventKind;
 use crate::admission::{FootfallView, TicketScans};
 use crate::audit_log::AuditLine;
+use crate::calendar_entries::CalendarEntry;
 use crate::catalogue::VenueDefinition;
 use crate::codec::wire::Wire;
 use crate::command::{Channel, Visits};
@@ -206,6 +207,18 @@ pub enum Query {
         /// The booking.
         booking: BookingId,
     },
+    /// The visits that a booking has or had. From cluster version 8 on.
+    #[wire(45)]
+    CalendarEntries {
+        /// The booking.
+        booking: BookingId,
+    },
+    /// An order's contact, with the number of its changes. From cluster version 8 on.
+    #[wire(46)]
+    ContactRevision {
+        /// The order.
+        order: OrderId,
+    },
     /// A page of the contacts of the venue's orders.
     #[wire(55)]
     Contacts {
@@ -296,10 +309,11 @@ impl Query {
             | Self::Staff { venue, .. }
             | Self::Documents { venue, .. }
             | Self::Events { venue, .. } => *venue,
-            Self::Order { order } | Self::Contact { order } => order.venue,
-            Self::Booking { booking } | Self::SignedBooking { booking } | Self::BookingRevision { booking } => {
-                booking.venue
-            }
+            Self::Order { order } | Self::Contact { order } | Self::ContactRevision { order } => order.venue,
+            Self::Booking { booking }
+            | Self::SignedBooking { booking }
+            | Self::BookingRevision { booking }
+            | Self::CalendarEntries { booking } => booking.venue,
             Self::Ticket { ticket } => ticket.venue,
         }
     }
@@ -508,6 +522,17 @@ pub enum Answer {
         booking: BookingView,
         /// 0 for a new booking. Grows with each rebooking and cancellation.
         revision: u32,
+    },
+    /// The visits that a booking has or had.
+    #[wire(45)]
+    CalendarEntries(Vec<CalendarEntry>),
+    /// An order's contact.
+    #[wire(46)]
+    ContactRevision {
+        /// `None` if the order has none.
+        contact: Option<Contact>,
+        /// Grows each time that the contact is set or erased.
+        revision: u64,
     },
     /// What is due, by venue and time.
     #[wire(52)]

@@ -99,6 +99,8 @@ pub(crate) enum Table {
     PromoCode = 0x53,
     /// What orders have taken from gift cards and promo codes, by voucher and order.
     Debit = 0x54,
+    /// Number of changes of a buyer's contact, by order.
+    ContactRevision = 0x5c,
     /// What buyers and the venue owe each other, by kind and booking.
     Owed = 0x5d,
     /// How far the journal was entered into these.

@@ -54,6 +54,8 @@ pub fn answer(rows: &dyn ReadRows, query: &Query) -> Result<Answer, RowsError> {
         Query::ContactsByReference { venue, seq } => Some(orders::contacts_by_reference(rows, *venue, *seq)?),
         Query::SignedBooking { booking } => bookings::signed_booking(rows, *booking)?,
         Query::BookingRevision { booking } => bookings::booking_revision(rows, *booking)?,
+        Query::CalendarEntries { booking } => bookings::calendar_entries(rows, *booking)?,
+        Query::ContactRevision { order } => orders::contact_revision(rows, *order)?,
         Query::Contact { order } => orders::contact(rows, *order)?,
         Query::Voucher { venue, query } => vouchers::answer(rows, *venue, query)?,
         Query::Relay { venue, query } => relay::answer(rows, *venue, query)?,

@@ -155,6 +155,8 @@ impl BookingService {
             | Query::ContactsByReference { .. }
             | Query::SignedBooking { .. }
             | Query::BookingRevision { .. }
+            | Query::CalendarEntries { .. }
+            | Query::ContactRevision { .. }
             | Query::Contact { .. } => 8 << 10,
             Query::Venue { .. }
             | Query::Ledger { .. }

@@ -108,6 +108,17 @@ pub enum OrderCommand {
         /// The contact.
         contact: Contact,
     },
+    /// Like `SetContact`, but changes nothing if the contact was set or erased since the router read it. So a late copy
+    /// is harmless, and the command needs no key, whose reply would be stored permanently.
+    #[wire(15, since = V4)]
+    ReplaceContact {
+        /// The order.
+        order: OrderId,
+        /// The contact.
+        contact: Contact,
+        /// `revision` of [`Answer::ContactRevision`](crate::query::Answer::ContactRevision).
+        revision: u64,
+    },
 }
 
 impl OrderCommand {
@@ -127,7 +138,7 @@ impl OrderCommand {
             Self::RekeyContact { .. } => "rekey_contact",
             Self::Recipient { .. } => "change_recipient",
             Self::Debit(_) => "debit_voucher",
-            Self::SetContact { .. } => "set_contact",
+            Self::SetContact { .. } | Self::ReplaceContact { .. } => "set_contact",
         }
     }
 }

@@ -37,7 +37,7 @@ pub(crate) fn append_outcome(
     let is_about_order = |command: &OrderCommand| {
         matches!(
             command,
-            OrderCommand::SettleRefund { .. } | OrderCommand::EraseContact { .. }
+            OrderCommand::SettleRefund { .. } | OrderCommand::EraseContact { .. } | OrderCommand::ReplaceContact { .. }
         )
     };
     let is_recorded = command.key.is_some()

@@ -18,7 +18,7 @@ use crate::admission::{DeviceScan, Footfall, FootfallId, ProductFootfall, ScanHi
 use crate::drawers::Drawer;
 use crate::invoices::{BookingDocuments, DocumentCounters, RecipientRow};
 use crate::keys::{self, Key, Table};
-use crate::orders::{ContactRow, TaskRow};
+use crate::orders::{ContactRevision, ContactRow, TaskRow};
 use crate::owed::LinesRead;
 use crate::relay::{Deliveries, VisitId, VisitRow};
 use crate::rows::{Rows, RowsError};
@@ -47,6 +47,7 @@ pub(crate) struct RowCaches {
     owed_lines_read: Cache<LinesRead>,
     orders: Cache<OrderRecord>,
     contacts: Cache<ContactRow>,
+    contact_revisions: Cache<ContactRevision>,
     document_counters: Cache<DocumentCounters>,
     booking_documents: Cache<BookingDocuments>,
     recipients: Cache<RecipientRow>,
@@ -106,6 +107,7 @@ cached_rows! {
     LinesRead owed_lines_read KEPT;
     OrderRecord orders KEPT;
     ContactRow contacts KEPT;
+    ContactRevision contact_revisions KEPT;
     DocumentCounters document_counters KEPT;
     BookingDocuments booking_documents KEPT;
     RecipientRow recipients KEPT;
