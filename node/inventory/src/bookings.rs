@@ -31,7 +31,7 @@ pub use self::deadlines::next_deadline;
 pub(crate) use self::hold::MAX_PERSONS;
 pub(crate) use self::line_visit::{day_of, is_dropped, matches_visits, slot_of, ticket_terms};
 pub(crate) use self::read::by_visit::{bookings, earliest_hold, first_held_since};
-pub(crate) use self::read::revision::booking_revision;
+pub(crate) use self::read::revision::{booking_revision, calendar_entries};
 pub(crate) use self::read::signed::signed_booking;
 pub(crate) use self::read::{booking_answer, booking_by_reference};
 pub(crate) use self::rebook::NewPlaces;
