@@ -37,6 +37,11 @@ pub(crate) fn apply(
         }
         OrderCommand::Debit(request) => crate::vouchers::debits::apply(transaction, venue, request),
         OrderCommand::SetContact { order, contact } => contact::set(transaction, venue, *order, contact),
+        OrderCommand::ReplaceContact {
+            order,
+            contact,
+            revision,
+        } => contact::replace(transaction, venue, *order, contact, *revision),
         OrderCommand::RekeyContact { order, contact } => contact::rekey(transaction, venue, *order, contact),
         OrderCommand::EraseContact { order } => contact::erase(transaction, venue, *order),
     }

@@ -11,7 +11,12 @@ pub(crate) fn about_order(slug: &str, command: &OrderCommand, outcome: &Outcome)
         (_, Outcome::Order(view)) => view.reference.clone(),
         (_, Outcome::Booking(view)) => view.reference.clone(),
         (OrderCommand::Leg { booking, .. } | OrderCommand::SellOnAccount { booking, .. }, _) => reference(booking.seq),
-        (OrderCommand::Report { order, .. } | OrderCommand::SetContact { order, .. }, _) => reference(order.seq),
+        (
+            OrderCommand::Report { order, .. }
+            | OrderCommand::SetContact { order, .. }
+            | OrderCommand::ReplaceContact { order, .. },
+            _,
+        ) => reference(order.seq),
         (
             OrderCommand::Wake { order, .. }
             | OrderCommand::SettleRefund { order, .. }

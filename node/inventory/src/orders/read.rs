@@ -8,7 +8,7 @@ use rotunda_booking::query::{Answer, MAX_CONTACTS, MAX_TASKS};
 use rotunda_booking::reference;
 use rotunda_booking::time::Timestamp;
 
-use super::rows::ContactRow;
+use super::rows::{ContactRevision, ContactRow};
 use super::views;
 use crate::bookings::{Record, RecordId};
 use crate::catalogue::VenueRow;
@@ -49,6 +49,16 @@ pub(crate) fn contact(rows: &dyn ReadRows, order: OrderId) -> Result<Option<Answ
     };
     let contact = read_row::<ContactRow>(rows, id)?;
     Ok(Some(Answer::Contact(contact.map(|row| row.0))))
+}
+
+pub(crate) fn contact_revision(rows: &dyn ReadRows, order: OrderId) -> Result<Option<Answer>, RowsError> {
+    let Some((id, _)) = find(rows, order)? else {
+        return Ok(None);
+    };
+    Ok(Some(Answer::ContactRevision {
+        contact: read_row::<ContactRow>(rows, id)?.map(|row| row.0),
+        revision: read_row::<ContactRevision>(rows, id)?.unwrap_or_default().0,
+    }))
 }
 
 pub(crate) fn contacts(rows: &dyn ReadRows, venue: VenueNo, after: u64) -> Result<Answer, RowsError> {

@@ -8,7 +8,7 @@ use rotunda_booking::orders::{Contact, ExchangeAnswer, Leg, OrderId, OrderRecord
 use rotunda_booking::time::Timestamp;
 
 use crate::bookings::RecordId;
-use crate::keys::Key;
+use crate::keys::{Key, Table};
 use crate::values::Row;
 
 /// The id is that of the first leg's booking.
@@ -44,6 +44,18 @@ impl Row for ContactRow {
 
     fn key(id: RecordId) -> Key {
         Key::contact(id)
+    }
+}
+
+/// Number of times that an order's contact was set or erased by the rules V4 or later. The row outlives the contact.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
+pub(crate) struct ContactRevision(pub(crate) u64);
+
+impl Row for ContactRevision {
+    type Id = RecordId;
+
+    fn key(id: RecordId) -> Key {
+        Key::numbered(Table::ContactRevision, id.venue, id.seq)
     }
 }
 

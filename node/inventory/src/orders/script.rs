@@ -130,6 +130,11 @@ impl World {
                 order,
                 contact: sealed_contact(words[1]),
             }),
+            "replace-contact" => at_home(OrderCommand::ReplaceContact {
+                order,
+                contact: sealed_contact(words[1]),
+                revision: index(2).into(),
+            }),
             "acknowledge" => leg(LegStep::Acknowledge {
                 cancellations: index(1),
             }),

@@ -56,6 +56,7 @@
 //! quote o1/0 general@15:00 adult=2                           the difference in price of an exchange
 //! claim o1 (or o1/1)                                         a worker takes over the task
 //! set-contact o1 anna@example.org, erase o1                  the contact is set or erased
+//! replace-contact o1 anna@example.org 0                      the same, if the contact still has this revision
 //! wake o1 0, settle o1 0                                     payment 0 has news; staff have paid out refund 0
 //! on-account b1                                              confirms a booking that is paid by a bill
 //! show o1, contact? o1, tasks? 10:00, balance? o1            balance: the sums of its postings at all venues

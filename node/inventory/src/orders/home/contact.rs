@@ -1,5 +1,6 @@
 //! Sets, erases and rekeys the buyer's contact of an order. Routers encrypt a contact, so nodes see only its size.
 
+use rotunda_booking::command::Rules;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::orders::{Contact, OrderId, OrderRecord, OrderStatus};
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
@@ -7,7 +8,7 @@ use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
 use super::{Change, find, unknown_order};
 use crate::bookings::RecordId;
 use crate::machine::{CommandError, Transaction};
-use crate::orders::rows::ContactRow;
+use crate::orders::rows::{ContactRevision, ContactRow};
 use crate::outbox::{self, Event};
 
 /// Maximum size of an encrypted contact, in bytes.
@@ -48,6 +49,22 @@ pub(crate) fn set(
     store(transaction, id, record, true)
 }
 
+/// Sets the contact if it still has this revision. Otherwise the command is a late copy, or a concurrent change has won.
+/// Either way it counts as applied just before that change, so it is not refused.
+pub(crate) fn replace(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    order: OrderId,
+    contact: &Contact,
+    revision: u64,
+) -> Result<Outcome, CommandError> {
+    let (id, record) = find(transaction, venue, order)?;
+    if transaction.row::<ContactRevision>(id)?.copied().unwrap_or_default() == ContactRevision(revision) {
+        return set(transaction, venue, order, contact);
+    }
+    Change::new(transaction, id, record).store(0)
+}
+
 pub(crate) fn erase(transaction: &mut Transaction<'_>, venue: VenueNo, seq: u64) -> Result<Outcome, CommandError> {
     let id = RecordId { venue, seq };
     let record = transaction.row::<OrderRecord>(id)?.cloned().ok_or_else(unknown_order)?;
@@ -81,6 +98,9 @@ fn store(
     record: OrderRecord,
     has_contact: bool,
 ) -> Result<Outcome, CommandError> {
+    if transaction.rules >= Rules::V4 {
+        transaction.row_mut::<ContactRevision>(id)?.get_or_insert_default().0 += 1;
+    }
     // Set before the change begins: a contact is no progress of the order, and must not postpone its task.
     let record = OrderRecord { has_contact, ..record };
     Change::new(transaction, id, record).store(0)
