@@ -153,7 +153,10 @@ const EDGES: &[(&str, &[&str])] = &[
     ("rotunda-languages", &[]),
     // It knows nothing of bookings: the router fills in the documents.
     ("rotunda-documents", &["rotunda-languages"]),
-    ("rotunda-mail", &["rotunda-booking", "rotunda-languages"]),
+    (
+        "rotunda-mail",
+        &["rotunda-booking", "rotunda-contacts", "rotunda-languages"],
+    ),
     // It knows nothing of bookings: the relay makes the messages.
     ("rotunda-brokers", &["rotunda-tls"]),
     ("rotunda-contacts", &["rotunda-booking"]),

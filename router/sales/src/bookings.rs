@@ -1,7 +1,7 @@
 //! Bookings: hold, read, extend, confirm, release and cancel. Each POST is one command under the caller's idempotency
 //! key.
 
-mod calendar;
+pub(crate) mod calendar;
 mod json;
 pub(crate) mod max_total;
 pub(crate) mod payment;

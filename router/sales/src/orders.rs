@@ -4,6 +4,7 @@
 //! An order's *home* is its first museum, whose shard stores the order. Each of its bookings is a *leg*. See
 //! `rotunda_booking::orders`.
 
+mod calendar;
 pub(crate) mod cancel;
 mod cancel_check;
 pub(crate) mod contact;
@@ -50,6 +51,7 @@ pub(crate) fn routes(routes: Routes) -> Routes {
     routes
         .route(access::HOLD, routes!(place::place)) // POST /v1/orders
         .route(access::SEE_BOOKING, routes!(get)) // GET /v1/orders/{order}
+        .route(access::SEE_BOOKING, routes!(calendar::get)) // GET /v1/orders/{order}/calendar.ics
         .route(access::FIND_ORDER, routes!(lookup::lookup)) // POST /v1/order-lookups
         .route(access::EXTEND, routes!(extend::extend)) // POST /v1/orders/{order}/extend
         .route(access::HOLD, routes!(payments::begin)) // POST /v1/orders/{order}/payments
@@ -181,8 +183,7 @@ pub async fn find(call: &Call, text: &str, venue: Option<&str>) -> Result<OrderV
     read(call, id).await
 }
 
-/// Like [`find`], for a command that needs only the id. A buyer's order is not read first: its shard refuses the
-/// command if the id is unknown.
+/// Like [`find`], for a request that needs only the id. A buyer's order is not read, so it may not exist.
 async fn find_id(call: &Call, text: &str) -> Result<OrderId, Problem> {
     match text.parse() {
         Ok(id) if !call.caller.role().is_staff() => {

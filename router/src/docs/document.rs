@@ -29,6 +29,7 @@ const OPERATIONS: &[(&str, Method, &str)] = &[
     ("listAuditLines", Method::GET, "/v1/venues/{venue}/audit"),
     ("createOrder", Method::POST, "/v1/orders"),
     ("getOrder", Method::GET, "/v1/orders/{order}"),
+    ("getOrderCalendar", Method::GET, "/v1/orders/{order}/calendar.ics"),
     ("lookUpOrder", Method::POST, "/v1/order-lookups"),
     ("extendOrder", Method::POST, "/v1/orders/{order}/extend"),
     ("createPayment", Method::POST, "/v1/orders/{order}/payments"),

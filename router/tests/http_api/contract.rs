@@ -121,6 +121,7 @@ async fn the_openapi_document_has_every_route() {
             "GET /v1/bundles",
             "GET /v1/events",
             "GET /v1/orders/{order}",
+            "GET /v1/orders/{order}/calendar.ics",
             "GET /v1/orders/{order}/documents",
             "GET /v1/orders/{order}/documents/{number}",
             "GET /v1/orders/{order}/recipient",

@@ -178,6 +178,11 @@ impl FakeCluster {
         self.shard.lock().inventory.state_hash()
     }
 
+    /// The number of stored rows.
+    pub(crate) fn row_count(&self) -> usize {
+        self.shard.lock().rows.iter().count()
+    }
+
     async fn submit_command(&self, command: Command, deadline: Instant) -> Result<Submitted, ClientError> {
         let Ok(fault) = tokio::time::timeout_at(deadline, self.next_call()).await else {
             return Err(ClientError::Unavailable);

@@ -102,6 +102,7 @@ scripts! {
     operator_changes_a_slot
     products_are_searched
     booking_has_a_calendar_file
+    order_has_a_calendar_file
     booking_is_rebooked
     booking_rules_refuse_holds
     retries_get_the_stored_answer

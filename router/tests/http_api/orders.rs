@@ -1,6 +1,8 @@
 //! Tests of orders that golden scripts cannot express: lost responses at every step, retries, and callers who exceed
 //! their limits.
 
+mod calendar;
+mod contact;
 mod extend;
 mod lookup;
 mod view;

@@ -129,7 +129,6 @@ pub(crate) struct Product {
     pub(crate) description: Option<String>,
     pub(crate) language: Option<String>,
     pub(crate) kind: String,
-    pub(crate) visit_minutes: Option<i64>,
     pub(crate) on_sale: Option<Parsed<Timestamp>>,
     pub(crate) book_ahead_days: i32,
     pub(crate) min_units_per_booking: u32,
@@ -315,9 +314,6 @@ pub(crate) struct Order {
     pub(crate) extensions_left: u32,
     #[serde(default)]
     pub(crate) has_contact: bool,
-    /// Number of exchanges and cancellations that were carried out.
-    #[serde(default)]
-    pub(crate) changes: usize,
     pub(crate) legs: Vec<Leg>,
     #[serde(default)]
     pub(crate) goods: Vec<GoodLine>,

@@ -86,7 +86,7 @@ pub(crate) struct ContactRequest {
     /// E-mail address. If a relay sends mail, the tickets and later changes go there.
     #[schema(example = "ana@example.org")]
     pub(super) email: String,
-    /// Language of mails, as a BCP 47 tag. Default: that of the first museum.
+    /// Language of mails, as a BCP 47 tag. Default: the one that the order has, else that of the first museum.
     #[schema(example = "pt")]
     pub(super) language: Option<String>,
 }
