@@ -12,9 +12,9 @@
 //! The same keys encrypt the secrets that sign webhooks.
 //!
 //! [`ContactKeys`] encrypts and decrypts; routers and relays use it. [`key_file`] defines the file; the command
-//! `rotunda contacts new-key` adds keys to it. This crate does not validate addresses: `router/front/src/contacts` does,
-//! because only there an error can name its place in the request.
+//! `rotunda contacts new-key` adds keys to it. [`address`] validates and compares addresses.
 
+pub mod address;
 pub mod key_file;
 mod keys;
 

@@ -9,23 +9,19 @@
 //! either: the cluster stores fingerprints, so somebody who guesses an address could check the guess, even after the
 //! address was erased.
 
-mod address;
-
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
-use icu_normalizer::DecomposingNormalizerBorrowed;
 use rotunda_booking::catalogue::language;
 use rotunda_booking::orders::Contact;
-use rotunda_contacts::ContactKeys;
-use sha2::{Digest, Sha256};
+use rotunda_contacts::{ContactKeys, address};
 
 use crate::body::invalid_field;
 use crate::problem::{Code, Problem};
 
-pub use self::address::parse as parse_address;
 pub use rotunda_contacts::OpenedContact;
+pub use rotunda_contacts::address::{digest as address_digest, parse as parse_address};
 
 /// Encrypts and decrypts contacts with the operator's keys.
 pub struct Contacts {
@@ -116,15 +112,6 @@ impl Contacts {
     pub fn keys(&self) -> Option<Arc<ContactKeys>> {
         self.keys.load_full()
     }
-}
-
-/// A digest for comparing addresses in constant time. It ignores surrounding white space, case, and the forms in which
-/// Unicode can write the same character. `None` if the text is not an address.
-pub fn address_digest(text: &str) -> Option<[u8; 32]> {
-    let address = DecomposingNormalizerBorrowed::new_nfkd().normalize(address::trim(text));
-    address
-        .contains('@')
-        .then(|| Sha256::digest(address.to_lowercase()).into())
 }
 
 /// The canonical spelling of a language tag.
