@@ -4,11 +4,20 @@
 //! The catalogue's texts are folded once for each copy that `catalogue_cache` keeps, and a visitor's search text with
 //! each request. Folded texts never leave the router, nor enter the Raft log, so routers with other versions of the
 //! Unicode tables may run side by side.
+//!
+//! [`typed_code`] does the same for codes and references. Their parsers then accept only ASCII.
 
 use std::sync::{Arc, OnceLock};
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use rotunda_booking::catalogue::{Texts, VenueDefinition};
+use rotunda_contacts::address;
+
+/// A longer text is no code, and is not normalized. In bytes.
+const MAX_TYPED_CODE: usize = 1_024;
+
+/// The zeros of the scripts whose keyboards have their own digits: Arabic, Persian, Devanagari, Bengali and Thai.
+const ZEROS: [char; 5] = ['\u{660}', '\u{6f0}', '\u{966}', '\u{9e6}', '\u{e50}'];
 
 /// A venue's folded texts.
 #[derive(Debug)]
@@ -95,6 +104,30 @@ pub fn folded(text: &str) -> String {
         })
 }
 
+/// Cleans a promo code, a gift card's code or a reference that somebody has typed or pasted: letters and digits in full
+/// width, digits of other scripts, dashes and white space become ASCII, and invisible marks go. Empty if it is too long.
+#[must_use]
+pub fn typed_code(text: &str) -> String {
+    if text.len() > MAX_TYPED_CODE {
+        return String::new();
+    }
+    let digit = |character: char| {
+        let mut values = ZEROS
+            .iter()
+            .filter_map(|zero| u32::from(character).checked_sub((*zero).into()));
+        values.find_map(|value| char::from_digit(value, 10))
+    };
+    let narrow = DecomposingNormalizerBorrowed::new_nfkd().normalize(text);
+    let visible = narrow.chars().filter(|character| !is_invisible(*character));
+    let code = visible.map(|character| match character {
+        // What the hyphen's key types on Japanese keyboards, and with Shift on Arabic ones.
+        '\u{30fc}' | '\u{640}' => '-',
+        _ if character.is_whitespace() => ' ',
+        _ => digit(character).unwrap_or(plain(character)),
+    });
+    code.collect::<String>().trim().to_owned()
+}
+
 /// The plain keyboard character for a typographic quote or dash.
 const fn plain(character: char) -> char {
     match character {
@@ -124,8 +157,7 @@ const fn plain(character: char) -> char {
 /// Invisible characters that control line breaks, the joining of letters or the text direction. Nobody types them in a
 /// search.
 const fn is_invisible(character: char) -> bool {
-    matches!(character,
-        '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')
+    address::is_invisible(character) || matches!(character, '\u{200c}' | '\u{200d}')
 }
 
 /// Accents of Latin, Greek and Cyrillic letters, Hebrew points and Arabic vowel signs. In other scripts, such as

@@ -3,7 +3,6 @@
 //! A gift card is stored at the venue that issued it. The promo codes of a network are stored at its *home*, the venue
 //! with the lowest number. Numbers only grow and venues never leave a network, so later venues do not move the home.
 
-use icu_normalizer::DecomposingNormalizerBorrowed;
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::{CommandKey, VenueNo};
 use rotunda_booking::query::{Answer, Query};
@@ -13,6 +12,7 @@ use rotunda_booking::vouchers::{
 };
 use rotunda_front::body;
 use rotunda_front::call::{Applied, Call};
+use rotunda_front::folded_text::typed_code;
 use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::limits::guesses::Guess;
 use rotunda_front::problem::{Code, Problem};
@@ -22,9 +22,6 @@ use utoipa::ToSchema;
 
 use crate::orders::lookup::too_many_guesses;
 
-/// Maximum length of a typed code, in bytes.
-const MAX_TYPED: usize = 200;
-
 /// The code of a gift card or a promo code.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -32,14 +29,6 @@ pub struct TypedCode {
     /// The code. Case, spaces and hyphens do not matter.
     #[schema(example = "SPRING25", max_length = 200)]
     pub code: String,
-}
-
-/// Japanese and Chinese keyboards type letters and digits in full width.
-pub fn narrow(typed: &str) -> String {
-    match typed.len() {
-        ..=MAX_TYPED => DecomposingNormalizerBorrowed::new_nfkd().normalize(typed).into_owned(),
-        _ => String::new(),
-    }
 }
 
 /// Whether vouchers of one venue are valid at another. A venue without a network accepts only its own.
@@ -66,7 +55,7 @@ pub async fn find_gift_card(
     accepts: impl Fn(&VenueInfo) -> bool,
 ) -> Result<(GiftCard, VenueInfo), Problem> {
     let unknown = |detail: String| Problem::new(Code::UnknownVoucher, detail).issue(pointer, "no such gift card");
-    let code = narrow(typed).parse::<GiftCardCode>();
+    let code = typed_code(typed).parse::<GiftCardCode>();
     let code = code.map_err(|error| unknown(format!("This is no gift card: {error}.")))?;
     let map = call.shard_map()?;
     let is_accepted = |issuer: &&VenueInfo| {
@@ -95,7 +84,7 @@ pub(crate) async fn find_promo_code(
         .as_deref()
         .map(|network| home_of(call, network))
         .transpose()?;
-    if let (Some(home), Some(code)) = (home.flatten(), normalise_promo_code(&narrow(typed)))
+    if let (Some(home), Some(code)) = (home.flatten(), normalise_promo_code(&typed_code(typed)))
         && let Some(VoucherAnswer::PromoCode(found)) = guess(call, &home, VoucherQuery::PromoCode(code)).await?
     {
         return Ok((found, home));

@@ -7,6 +7,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::reference::{ParsedReference, ReferenceError};
 use rotunda_front::backend::Answered;
 use rotunda_front::call::{Call, invalid_parameter};
+use rotunda_front::folded_text::typed_code;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::RULES_V2;
@@ -18,7 +19,7 @@ const MAX_VENUES: usize = 64;
 /// Finds the booking with this reference at `venue`, or at one of the venues that the caller's token is valid for.
 /// `None` if the text is not a reference.
 pub async fn find(call: &Call, text: &str, venue: Option<&str>) -> Result<Option<Answered>, Problem> {
-    let reference = match ParsedReference::read(text) {
+    let reference = match ParsedReference::read(&typed_code(text)) {
         Ok(reference) => reference,
         Err(ReferenceError::Shape) => return Ok(None),
         Err(error @ ReferenceError::Check) => {

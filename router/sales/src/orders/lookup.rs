@@ -11,7 +11,6 @@ use axum::response::Response;
 use futures::{FutureExt, StreamExt, stream};
 use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
-use icu_normalizer::DecomposingNormalizerBorrowed;
 use rotunda_booking::orders::OrderId;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::reference::ParsedReference;
@@ -19,6 +18,7 @@ use rotunda_front::access::RouteClass;
 use rotunda_front::body;
 use rotunda_front::call::{Call, json, no_store};
 use rotunda_front::contacts::address_digest;
+use rotunda_front::folded_text::typed_code;
 use rotunda_front::limits::guesses::Guess;
 use rotunda_front::metrics::QuotaKind;
 use rotunda_front::problem::{Code, Problem};
@@ -91,10 +91,8 @@ async fn by_reference(call: &Call, reference: &str, email: &str) -> Result<Optio
     if reference.len().max(email.len()) > MAX_TEXT {
         return Ok(None);
     }
-    // Japanese and Chinese keyboards type letters and digits in full width.
-    let reference = DecomposingNormalizerBorrowed::new_nfkd().normalize(reference);
     // Anybody can tell a malformed text from a well-formed one, so it is no guess.
-    let (Ok(reference), Some(address)) = (ParsedReference::read(reference.trim()), address_digest(email)) else {
+    let (Ok(reference), Some(address)) = (ParsedReference::read(&typed_code(reference)), address_digest(email)) else {
         return Ok(None);
     };
     let guesses = &call.state.guesses;

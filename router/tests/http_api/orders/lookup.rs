@@ -10,6 +10,7 @@ use crate::fake_cluster::Fault;
 use crate::test_router::{Answer, TestRouter, config, hold, key, request};
 
 const JSON: [(&str, &str); 1] = [("content-type", "application/json")];
+const STAFF: [(&str, &str); 1] = [("authorization", crate::test_router::ADMIN)];
 
 /// Sends a lookup from the address with this number.
 async fn look_up(router: &TestRouter, client: u8, body: Value) -> Answer {
@@ -54,6 +55,96 @@ async fn reference_and_address_are_read_as_people_type_them() {
         }
     }
     assert_eq!(guess(&router, 1, &reference, "zoe@example.org").await.status, 404);
+}
+
+#[tokio::test]
+async fn domain_is_found_in_both_spellings() {
+    let router = TestRouter::with_contact_keys().await;
+    let spellings = ["udo@xn--bcher-kva.example", "udo@bücher.example"];
+    for (n, stored) in (1..).zip(spellings) {
+        let (id, reference) = buy(&router, n, stored).await;
+        for typed in spellings {
+            assert_eq!(text(&guess(&router, 1, &reference, typed).await, "id"), id);
+        }
+    }
+    for typed in spellings {
+        let path = format!("/v1/venues/lisbon-tides/bookings?text={}", encoded(typed));
+        let found = router.request("GET", &path, &STAFF, String::new()).await.json();
+        assert_eq!(found["data"].as_array().map(Vec::len), Some(2), "{found}");
+    }
+}
+
+/// The ways in which a code arrives from text that runs from right to left, and from other keyboards.
+fn pasted(code: &str) -> [String; 5] {
+    let in_digits = |zero: u32| -> String {
+        let digit = |c: char| c.to_digit(10).and_then(|value| char::from_u32(zero + value));
+        code.chars().map(|c| digit(c).unwrap_or(c)).collect()
+    };
+    [
+        format!("{code}\u{200e}"),
+        format!("\u{2068}{code}\u{2069}\u{61c}"),
+        in_digits(0x660),
+        in_digits(0x6f0),
+        code.replace('-', "\u{30fc}"),
+    ]
+}
+
+fn encoded(text: &str) -> String {
+    text.bytes()
+        .flat_map(|byte| format!("%{byte:02X}").into_bytes())
+        .map(char::from)
+        .collect()
+}
+
+#[tokio::test]
+async fn codes_and_references_are_read_as_people_paste_them() {
+    let router = TestRouter::with_contact_keys().await;
+    let (id, reference) = buy(&router, 0, "ana@example.org").await;
+    let staff_get = async |path: String| router.request("GET", &path, &STAFF, String::new()).await;
+    for typed in pasted(&reference) {
+        assert_eq!(text(&guess(&router, 1, &typed, "ana@example.org").await, "id"), id);
+        let typed = encoded(&typed);
+        assert_eq!(text(&staff_get(format!("/v1/orders/{typed}")).await, "id"), id);
+        let found = staff_get(format!("/v1/venues/lisbon-tides/bookings?text={typed}"))
+            .await
+            .json();
+        assert_eq!(found["data"][0]["reference"], reference, "{found}");
+    }
+    let create = async |path: &str, body: Value| {
+        let key = key(99);
+        let headers = [STAFF[0], JSON[0], ("idempotency-key", &key)];
+        text(&router.request("POST", path, &headers, body.to_string()).await, "code")
+    };
+    create(
+        "/v1/admin/promo-codes",
+        json!({ "code": "SPRING-25", "basis_points": 2500 }),
+    )
+    .await;
+    let card = json!({ "amount": { "amount": 90_000, "currency": "EUR" }, "reason": "goodwill" });
+    let card = create("/v1/admin/venues/lisbon-tides/gift-cards", card).await;
+    for (n, typed) in (1..).zip(pasted("SPRING-25").into_iter().chain(pasted(&card))) {
+        let order = text(&router.post("/v1/orders", &key(n), &hold(1)).await, "id");
+        let form = [("content-type", "application/x-www-form-urlencoded")];
+        let (path, body) = (format!("/order/en/{order}/code"), format!("code={}", encoded(&typed)));
+        assert_eq!(
+            router.request("POST", &path, &form, body).await.status,
+            303,
+            "{typed:?}"
+        );
+        let order = router.get(&format!("/v1/orders/{order}")).await.json();
+        assert!(
+            order["discount"].is_object() || order["gift_cards"][0].is_object(),
+            "{order}"
+        );
+    }
+    for typed in pasted("SPRING-25") {
+        assert_eq!(
+            staff_get(format!("/v1/admin/promo-codes/{}", encoded(&typed)))
+                .await
+                .status,
+            200
+        );
+    }
 }
 
 #[tokio::test]
