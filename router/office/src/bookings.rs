@@ -12,6 +12,7 @@ use rotunda_booking::staff::{BookingFilter, FoundBooking, PaidBy, StaffAnswer, S
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, invalid_parameter, query_json};
 use rotunda_front::contacts::address_digest;
+use rotunda_front::folded_text::typed_code;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
@@ -309,6 +310,7 @@ impl Search {
             self.only = Some(if ticket.venue == venue.number { ticket.seq } else { 0 });
             return Ok(());
         }
+        let text = &typed_code(text);
         self.filter.reference = reference::fragment(text);
         match (&self.filter.reference, ParsedReference::read(text)) {
             (None, _) => self.only = Some(0),

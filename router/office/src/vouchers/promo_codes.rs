@@ -12,6 +12,7 @@ use rotunda_booking::vouchers::{
     normalise_promo_code,
 };
 use rotunda_front::call::{Applied, Call, PathParams, invalid_parameter, json, no_store};
+use rotunda_front::folded_text::typed_code;
 use rotunda_front::idempotency::Key;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::{body, paging};
@@ -238,7 +239,7 @@ async fn find(call: &Call, typed: &str) -> Result<(VenueInfo, vouchers::PromoCod
     call.needs_for("Orders", ORDERS)?;
     let [network] = call.parameters(["network"])?;
     let home = home(call, network.as_deref(), |detail| invalid_parameter("network", detail))?;
-    if let Some(code) = normalise_promo_code(typed)
+    if let Some(code) = normalise_promo_code(&typed_code(typed))
         && let Some(VoucherAnswer::PromoCode(found)) = query(call, &home, VoucherQuery::PromoCode(code)).await?
         && is_visible(call, &found)
     {

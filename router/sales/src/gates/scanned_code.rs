@@ -8,6 +8,7 @@
 use rotunda_booking::ids::TicketId;
 use rotunda_booking::ticket_key::{self, CODE, Claims, PAYLOAD, PREFIX};
 use rotunda_front::call::Call;
+use rotunda_front::folded_text::typed_code;
 use rotunda_front::problem::Problem;
 use rotunda_protocol::shard_map::VenueInfo;
 
@@ -59,7 +60,11 @@ pub async fn identify(call: &Call, venue: &VenueInfo, text: &str) -> Result<Scan
             .is_some_and(|start| start.eq_ignore_ascii_case(&PREFIX[..2]));
     if !is_code {
         // The text may be a ticket id, which has no prefix.
-        let other = if has_prefix { None } else { text.parse().ok() };
+        let other = if has_prefix {
+            None
+        } else {
+            typed_code(text).parse().ok()
+        };
         return Ok(other.map_or(ScannedCode::Invalid("unreadable"), ScannedCode::Ticket));
     }
     for (typed, meant) in KEYBOARDS {

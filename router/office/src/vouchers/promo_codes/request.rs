@@ -6,10 +6,11 @@ use rotunda_booking::vouchers::{
 };
 use rotunda_front::body::invalid_field;
 use rotunda_front::call::Call;
+use rotunda_front::folded_text::typed_code;
 use rotunda_front::problem::Problem;
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_sales::catalogue::goods::NamedAmount;
-use rotunda_sales::vouchers::{instant, is_same_network, narrow, present};
+use rotunda_sales::vouchers::{instant, is_same_network, present};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -73,7 +74,7 @@ pub(crate) struct ChangePromoCode {
 impl NewPromoCode {
     /// The code, and the venue that stores it.
     pub(super) async fn validate(self, call: &Call) -> Result<(VenueInfo, PromoCode), Problem> {
-        let code = normalise_promo_code(&narrow(&self.code)).ok_or_else(|| {
+        let code = normalise_promo_code(&typed_code(&self.code)).ok_or_else(|| {
             invalid_field(
                 "/code",
                 format!("write 3 to {MAX_CODE_LENGTH} letters from A to Z and digits"),
