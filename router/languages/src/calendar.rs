@@ -1,5 +1,9 @@
 //! The visits of an order as an iCalendar file (RFC 5545), for the shop's download and for mail. The file lacks the
 //! order's address, because calendars are shared.
+//!
+//! A download is a snapshot. A file in a mail is a [`Message`] (RFC 5546), which tells a calendar what to do.
+
+use std::fmt::Write as _;
 
 use jiff::civil::Date;
 use jiff::{SignedDuration, Timestamp};
@@ -28,6 +32,37 @@ pub struct Calendar<'a> {
     pub stamp: Timestamp,
     /// The entries.
     pub visits: &'a [Visit<'a>],
+    /// `None` for a download.
+    pub message: Option<Message<'a>>,
+}
+
+/// What a file in a mail has in addition.
+#[derive(Clone, Copy, Debug)]
+pub struct Message<'a> {
+    /// What a calendar does with the entries.
+    pub method: Method,
+    /// The sender's e-mail address. A calendar accepts changes of an entry only from its organizer.
+    pub organizer: &'a str,
+}
+
+/// What a calendar does with the entries of a [`Message`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Method {
+    /// Adds or replaces them, without a reply.
+    Publish,
+    /// Removes the entry. Such a file may have only one.
+    Cancel,
+}
+
+impl Method {
+    /// The name in the file, and in the parameter `method` of its media type.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Publish => "PUBLISH",
+            Self::Cancel => "CANCEL",
+        }
+    }
 }
 
 /// The places of an order in one slot.
@@ -35,15 +70,15 @@ pub struct Calendar<'a> {
 pub struct Visit<'a> {
     /// Index of the leg in the order.
     pub leg: usize,
-    /// Index of the slot among the leg's slots, including cancelled ones.
-    pub slot: usize,
+    /// Number of the visit in its leg, from 0. It stays the same when the visit is moved.
+    pub number: usize,
     /// Venue id.
     pub venue: &'a str,
     /// Name of the museum.
     pub museum: &'a str,
     /// Name of the product.
     pub product: &'a str,
-    /// The museum's address or city.
+    /// The museum's address, which may have several lines, or its city.
     pub location: &'a str,
     /// Start of the slot.
     pub start: Timestamp,
@@ -61,6 +96,7 @@ impl Calendar<'_> {
         let mut lines = ["BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:-//Rotunda//Shop//EN"]
             .map(str::to_owned)
             .to_vec();
+        lines.extend(self.message.map(|message| format!("METHOD:{}", message.method.name())));
         lines.extend(self.visits.iter().flat_map(|visit| self.event(language, visit)));
         lines.push("END:VCALENDAR".to_owned());
         lines.iter().map(|line| fold(line)).collect()
@@ -70,8 +106,8 @@ impl Calendar<'_> {
         let utc = |instant: Timestamp| instant.strftime("%Y%m%dT%H%M%SZ");
         let length = SignedDuration::from_mins(visit.minutes.unwrap_or(DEFAULT_MINUTES));
         let (start, end) = (visit.start, visit.start.checked_add(length).unwrap_or(visit.start));
-        // The number stays the same when this visit is moved, another is cancelled, or another leg gets more slots.
-        let number = visit.slot * self.legs + visit.leg;
+        // The number stays the same when another leg gets more visits.
+        let number = visit.number * self.legs + visit.leg;
         let reference = escape(self.reference);
         let mut lines = vec![
             "BEGIN:VEVENT".to_owned(),
@@ -79,6 +115,7 @@ impl Calendar<'_> {
             format!("SEQUENCE:{}", self.sequence),
             format!("DTSTAMP:{}", utc(self.stamp)),
         ];
+        lines.extend(self.message.map(|message| organizer(visit.museum, message.organizer)));
         match visit.whole_day {
             Some(day) => lines.push(format!("DTSTART;VALUE=DATE:{}", day.strftime("%Y%m%d"))),
             None => lines.extend([format!("DTSTART:{}", utc(start)), format!("DTEND:{}", utc(end))]),
@@ -86,12 +123,33 @@ impl Calendar<'_> {
         lines.extend([
             format!("STATUS:{}", if visit.is_cancelled { "CANCELLED" } else { "CONFIRMED" }),
             format!("SUMMARY:{}: {}", escape(visit.museum), escape(visit.product)),
-            format!("LOCATION:{}", escape(visit.location)),
+            format!("LOCATION:{}", escape(&one_line(visit.location))),
             format!("DESCRIPTION:{} {reference}", escape(&t!(language, "booking"))),
             "END:VEVENT".to_owned(),
         ]);
         lines
     }
+}
+
+/// A postal address with commas instead of line breaks, which a field of one line would drop.
+#[must_use]
+pub fn one_line(address: &str) -> String {
+    let lines = address.split(['\r', '\n', '\u{2028}']);
+    let lines = lines.map(|line| line.trim().trim_end_matches(','));
+    lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join(", ")
+}
+
+fn organizer(name: &str, address: &str) -> String {
+    // A parameter has no escapes.
+    let name = name.replace('"', "'").replace(char::is_control, " ");
+    let mut line = format!("ORGANIZER;CN=\"{name}\":mailto:");
+    for byte in address.bytes() {
+        match byte.is_ascii_alphanumeric() || b"@.-_+".contains(&byte) {
+            true => line.push(byte.into()),
+            false => write!(line, "%{byte:02X}").unwrap_or_default(),
+        }
+    }
+    line
 }
 
 fn escape(text: &str) -> String {

@@ -2,14 +2,14 @@
 
 use jiff::Timestamp;
 use rotunda_languages::LANGUAGES;
-use rotunda_languages::calendar::{Calendar, Visit};
+use rotunda_languages::calendar::{Calendar, Message, Method, Visit};
 
 fn file_with(location: &str) -> String {
     let visit = Visit {
         leg: 0,
-        slot: 0,
+        number: 0,
         venue: "lisbon-tides",
-        museum: "Museum of Tides",
+        museum: "\"Tides\"\nEND:VEVENT",
         product: "Admission",
         location,
         start: Timestamp::UNIX_EPOCH,
@@ -23,6 +23,10 @@ fn file_with(location: &str) -> String {
         sequence: 0,
         stamp: Timestamp::UNIX_EPOCH,
         visits: &[visit],
+        message: Some(Message {
+            method: Method::Publish,
+            organizer: "a?b@museum.example",
+        }),
     };
     calendar.write(&LANGUAGES[0])
 }
@@ -30,7 +34,22 @@ fn file_with(location: &str) -> String {
 #[test]
 fn text_cannot_begin_another_property() {
     let file = file_with("a,b;c\\d\r\nEND:VEVENT");
-    assert!(file.contains("\r\nLOCATION:a\\,b\\;c\\\\d\\nEND:VEVENT\r\n"), "{file}");
+    assert!(file.contains("\r\nLOCATION:a\\,b\\;c\\\\d\\, END:VEVENT\r\n"), "{file}");
+    let organizer = "\r\nORGANIZER;CN=\"'Tides' END:VEVENT\":mailto:a%3Fb@museum.example\r\n";
+    assert!(file.contains(organizer), "{file}");
+    assert!(
+        file.contains("\r\nSUMMARY:\"Tides\"\\nEND:VEVENT: Admission\r\n"),
+        "{file}"
+    );
+}
+
+#[test]
+fn address_of_several_lines_gets_commas() {
+    let file = file_with("Hof 2,\nMühlweg 4\r\n\n 10115 Berlin\n");
+    assert!(
+        file.contains("\r\nLOCATION:Hof 2\\, Mühlweg 4\\, 10115 Berlin\r\n"),
+        "{file}"
+    );
 }
 
 #[test]
