@@ -2,15 +2,13 @@
 
 use lettre::{Address, Message};
 use rotunda_booking::relay::{FeedEvent, Subscription};
-use rotunda_languages::calendar::{self, Calendar};
 use url::Url;
 
 use crate::message::{self, Head, Image};
 use crate::news::{News, Occasion};
 use crate::templates::Renderer;
 use crate::variables::{Variables, Writer};
-use crate::visits::{Visit, instant, local_start};
-use crate::{Input, Kind, TemplateError, notice, qr};
+use crate::{Input, Kind, TemplateError, calendar_files, notice, qr};
 
 /// A mail that is ready to be sent.
 pub struct Mail {
@@ -66,7 +64,7 @@ impl Composer {
     /// # Errors
     /// If one of them is not valid.
     pub fn new(from: &str, shop_url: &str) -> Result<Self, SettingError> {
-        let from = message::address(from.trim()).ok_or_else(|| SettingError {
+        let from = message::address(from).ok_or_else(|| SettingError {
             setting: "from",
             problem:
                 "write one address without a name, such as tickets@museum.example; each mail has its museum's name"
@@ -119,7 +117,7 @@ impl Composer {
             rendered.text,
             rendered.html,
             images,
-            calendar_file(input, &news, &writer),
+            calendar_files::of(input, &news, &writer, self.from.as_ref()),
         )?;
         Ok(Some(Mail {
             message: builder.multipart(body).map_err(ComposeError::internal)?,
@@ -178,36 +176,4 @@ pub(crate) fn images<'a>(variables: &'a Variables, html: &str) -> Result<Vec<Ima
         }))
     });
     images.collect()
-}
-
-/// The mail's visits, and the slots in which a cancellation has left no place.
-fn calendar_file<'a>(input: &Input<'a>, news: &News<'a>, writer: &Writer<'_>) -> Option<String> {
-    let entry = |visit: &Visit<'a>, is_cancelled| calendar::Visit {
-        leg: visit.leg,
-        slot: visit.index,
-        venue: &visit.venue.slug,
-        museum: writer.museum(visit.venue),
-        product: writer.product(visit),
-        location: visit
-            .venue
-            .storefront
-            .address
-            .as_deref()
-            .unwrap_or(writer.city(visit.venue)),
-        start: instant(visit.slot.start),
-        minutes: visit.minutes(),
-        whole_day: visit.is_day_pass().then(|| local_start(visit.slot).date()),
-        is_cancelled,
-    };
-    let emptied = news.cancelled.iter().filter(|visit| visit.tickets.is_empty());
-    let remaining = news.visits.iter().map(|visit| entry(visit, false));
-    let visits: Vec<_> = emptied.map(|visit| entry(visit, true)).chain(remaining).collect();
-    let calendar = Calendar {
-        reference: &input.order.reference,
-        legs: input.legs.len(),
-        sequence: input.order.order.state.changes(),
-        stamp: instant(input.event.view.at),
-        visits: &visits,
-    };
-    (!visits.is_empty()).then(|| calendar.write(writer.language))
 }

@@ -1,10 +1,12 @@
 //! What a caller reads from the cluster for one mail.
 
+use rotunda_booking::calendar_entries::CalendarEntry;
 use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::orders::OrderView;
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::relay::{FeedEvent, MailTemplate};
 use rotunda_booking::time::Timestamp;
+use rotunda_booking::vouchers::GiftCardCode;
 
 /// One leg of an order.
 #[derive(Clone, Copy)]
@@ -15,6 +17,8 @@ pub struct Leg<'a> {
     pub booking: Option<&'a BookingView>,
     /// `payloads` of the same answer; empty without a booking.
     pub payloads: &'a [Option<Vec<u8>>],
+    /// `Answer::CalendarEntries`. May be empty if the booking was never exchanged, and is before cluster version 8.
+    pub entries: &'a [CalendarEntry],
 }
 
 /// All that a mail to a buyer is made of. Read the order after the event, and the bookings after the order.
@@ -29,6 +33,8 @@ pub struct Input<'a> {
     pub order: &'a OrderView,
     /// One for each of `order.order.legs`, in that order.
     pub legs: &'a [Leg<'a>],
+    /// The end of each gift card that the order has bought and that has one. Only a confirmation needs them.
+    pub expiries: &'a [(GiftCardCode, Timestamp)],
     /// The buyer's address.
     pub to: &'a str,
     /// The buyer's language, as a BCP 47 tag; empty if unknown.

@@ -6,6 +6,7 @@
 //! `news` decides what a mail says, `variables` puts that into words, `templates` renders them, and `message` makes
 //! the MIME message.
 
+mod calendar_files;
 mod composer;
 mod goods;
 mod input;

@@ -11,6 +11,7 @@ use rotunda_booking::relay::FeedEvent;
 use rotunda_languages::calendar;
 
 use crate::ComposeError;
+use crate::calendar_files::CalendarFile;
 
 /// Maximum number of characters of a subject or a name. Even without a space, it then fits into a line of 998 bytes.
 const MAX_HEADER_TEXT: usize = 200;
@@ -18,24 +19,10 @@ const MAX_HEADER_TEXT: usize = 200;
 /// The last second of the year 9999. lettre panics at later dates.
 const LAST_DATE: u64 = 253_402_300_799;
 
-/// An address for SMTP. Its domain is in Punycode, so that only a name that is not ASCII needs a server with SMTPUTF8.
+/// An address for SMTP.
 pub(crate) fn address(text: &str) -> Option<Address> {
-    let (name, domain) = text.split_once('@')?;
-    if text.contains(|c: char| c.is_control() || c.is_whitespace() || "()<>[]:;,\\\"".contains(c))
-        || name.is_empty()
-        || domain.contains('@')
-    {
-        return None;
-    }
-    let domain = if domain.is_ascii() {
-        domain.to_owned()
-    } else {
-        url::Host::parse(domain).ok()?.to_string()
-    };
-    // Some Japanese providers have given out names such as `taro..yamada.`, which are valid only in quotes.
-    Address::new(name, &domain)
-        .or_else(|_| Address::new(format!("\"{name}\""), &domain))
-        .ok()
+    let parsed = rotunda_contacts::address::Address::parse(text).ok()?;
+    Address::new(parsed.name, parsed.domain).ok()
 }
 
 /// An address, with or without a name: `Visitor Desk <visit@museum.example>`.
@@ -121,14 +108,14 @@ pub(crate) struct Image<'a> {
     pub(crate) png: Vec<u8>,
 }
 
-/// `mixed(alternative(text, related(html, images)), calendar)`, without the levels that would have only one part.
+/// `mixed(alternative(text, related(html, images)), calendars)`, without the levels that would have only one part.
 pub(crate) fn body(
     text: String,
     html: String,
     images: Vec<Image<'_>>,
-    calendar: Option<String>,
+    calendars: Vec<CalendarFile>,
 ) -> Result<MultiPart, ComposeError> {
-    let media_type = |text| ContentType::parse(text).map_err(ComposeError::internal);
+    let media_type = |text: &str| ContentType::parse(text).map_err(ComposeError::internal);
     let (body, html) = (
         MultiPart::alternative().singlepart(SinglePart::plain(text)),
         SinglePart::html(html),
@@ -137,6 +124,12 @@ pub(crate) fn body(
         body.singlepart(html)
     } else {
         let mut related = MultiPart::related().singlepart(html);
+        // RFC 2387 requires the type of the first part, which lettre leaves out.
+        let typed = format!(
+            "multipart/related; boundary=\"{}\"; type=\"text/html\"",
+            related.boundary()
+        );
+        related.headers_mut().set(media_type(&typed)?);
         for (number, Image { url, png }) in (1..).zip(images) {
             let id = url.trim_start_matches("cid:").to_owned();
             let image = Attachment::new_inline_with_name(id, format!("ticket-{number}.png"));
@@ -144,9 +137,13 @@ pub(crate) fn body(
         }
         body.multipart(related)
     };
-    let Some(file) = calendar else {
+    if calendars.is_empty() {
         return Ok(body);
-    };
-    let file = Attachment::new("visit.ics".to_owned()).body(file.into_bytes(), media_type(calendar::MEDIA_TYPE)?);
-    Ok(MultiPart::mixed().multipart(body).singlepart(file))
+    }
+    let mut mixed = MultiPart::mixed().multipart(body);
+    for CalendarFile { name, method, text } in calendars {
+        let media_type = media_type(&format!("{}; method={}", calendar::MEDIA_TYPE, method.name()))?;
+        mixed = mixed.singlepart(Attachment::new(name).body(text.into_bytes(), media_type));
+    }
+    Ok(mixed)
 }

@@ -1,6 +1,6 @@
 //! Invented orders, for the validation and the preview of templates, and for tests. Their codes admit nobody.
 
-use jiff::tz::TimeZone;
+use rotunda_booking::calendar_entries::CalendarEntry;
 use rotunda_booking::catalogue::{Checkout, GoodKind, Links, Storefront, Texts, VenueDefinition};
 use rotunda_booking::command::Channel;
 use rotunda_booking::goods::{FIRST_LINE, GoodView};
@@ -16,7 +16,7 @@ use rotunda_booking::ticket_key::PAYLOAD;
 use rotunda_booking::time::Timestamp;
 use rotunda_booking::vouchers::GiftCardCode;
 
-use crate::visits::instant;
+use crate::visits::local;
 use crate::{Input, Kind, Leg};
 
 /// The time of the samples that validate a template: 14 January 2027, 9:00 UTC.
@@ -33,6 +33,8 @@ pub struct Sample {
     pub order: OrderView,
     /// Its legs.
     pub legs: Vec<SampleLeg>,
+    /// The ends of its gift cards.
+    pub expiries: Vec<(GiftCardCode, Timestamp)>,
     /// The wall clock.
     pub now: Timestamp,
 }
@@ -46,6 +48,8 @@ pub struct SampleLeg {
     pub booking: BookingView,
     /// For each ticket, random bytes instead of a signed payload.
     pub payloads: Vec<Option<Vec<u8>>>,
+    /// Empty unless a test sets them.
+    pub entries: Vec<CalendarEntry>,
 }
 
 /// A venue without products.
@@ -141,6 +145,7 @@ impl Sample {
             event,
             order,
             legs,
+            expiries: Vec::new(),
             now,
         }
     }
@@ -202,10 +207,14 @@ impl Sample {
         let price: i64 = self.order.goods.iter().map(|good| good.total).sum();
         let (booking, state) = (&mut self.legs[0].booking, &mut self.order.order.state);
         booking.goods.clone_from(&self.order.goods);
-        booking.goods[2].gift_card = Some(GiftCardCode::new(VenueNo(0), noise(SEQ)));
+        let code = GiftCardCode::new(VenueNo(0), noise(SEQ));
+        booking.goods[2].gift_card = Some(code);
         booking.total += price;
         state.legs[0].total += price;
         state.payments[0].amount += price;
+        let day = local(self.now.plus_minutes(3 * 365 * 24 * 60), &self.legs[0].venue);
+        let end = day.start_of_day().unwrap_or(day).timestamp();
+        self.expiries = vec![(code, Timestamp(end.as_millisecond()))];
         self
     }
 
@@ -326,10 +335,12 @@ impl Sample {
                  venue,
                  booking,
                  payloads,
+                 entries,
              }| Leg {
                 venue,
                 booking: Some(booking),
                 payloads,
+                entries,
             },
         )
         .collect()
@@ -343,6 +354,7 @@ impl Sample {
             event_id: "museums:sample:17",
             order: &self.order,
             legs,
+            expiries: &self.expiries,
             to: "ana@example.org",
             language,
             templates,
@@ -353,8 +365,7 @@ impl Sample {
 
 fn sold_leg(venue: &VenueDefinition, leg: u32, people: u32, now: Timestamp) -> SampleLeg {
     let product = venue.products.first();
-    let day = instant(now.plus_minutes((2 + i64::from(leg)) * 24 * 60));
-    let day = day.to_zoned(TimeZone::get(&venue.time_zone).unwrap_or(TimeZone::UTC));
+    let day = local(now.plus_minutes((2 + i64::from(leg)) * 24 * 60), venue);
     let start = day.with().time(jiff::civil::time(11, 0, 0, 0)).build().unwrap_or(day);
     let slot = SlotRef {
         product: product.map_or("general", |product| &product.slug).to_owned(),
@@ -434,6 +445,7 @@ fn sold_leg(venue: &VenueDefinition, leg: u32, people: u32, now: Timestamp) -> S
         venue: venue.clone(),
         booking,
         payloads,
+        entries: Vec::new(),
     }
 }
 

@@ -10,12 +10,13 @@ use std::collections::BTreeMap;
 use rotunda_booking::catalogue::{Colour, VenueDefinition};
 use rotunda_booking::outcome::TicketStatus;
 use rotunda_booking::ticket_key;
+use rotunda_booking::time::Timestamp;
 use rotunda_languages::{Language, t};
 use serde::Serialize;
 
 pub(crate) use self::catalogue::Writer;
 use crate::news::News;
-use crate::visits::{Visit, local_start};
+use crate::visits::{Visit, local, local_start};
 use crate::{Input, Kind};
 
 /// Maximum number of tickets in a mail, and of visits in each list. The mail of a larger group refers to the order's
@@ -129,6 +130,7 @@ struct GiftCard {
     name: String,
     amount: String,
     code: String,
+    valid_until: String,
 }
 
 #[derive(Default, Serialize)]
@@ -203,7 +205,7 @@ impl Variables {
                 .collect(),
             more_tickets: more_tickets.unwrap_or_default().into_owned(),
             gift_cards: match kind {
-                Kind::Confirmation => gift_cards(writer, news),
+                Kind::Confirmation => gift_cards(input, writer, news),
                 _ => Vec::new(),
             },
             bill: match kind {
@@ -282,15 +284,28 @@ fn tickets(writer: &Writer<'_>, visit: &Visit<'_>, earlier: usize, message_id: &
 }
 
 /// A confirmation comes from the order's home, which has sold the goods.
-fn gift_cards(writer: &Writer<'_>, news: &News<'_>) -> Vec<GiftCard> {
+fn gift_cards(input: &Input<'_>, writer: &Writer<'_>, news: &News<'_>) -> Vec<GiftCard> {
     let cards = news.goods.iter().filter_map(|good| {
+        let code = good.gift_card?;
+        let expiry = input.expiries.iter().find(|(known, _)| *known == code);
         Some(GiftCard {
-            code: good.gift_card?.to_string(),
+            code: code.to_string(),
+            valid_until: expiry.map(|(_, end)| valid_until(writer, *end)).unwrap_or_default(),
             name: writer.good(writer.venue, good).to_owned(),
             amount: writer.money(good.total),
         })
     });
     cards.collect()
+}
+
+/// Names the last day of a card, and the time if the card ends before that day does, as those of older versions do.
+fn valid_until(writer: &Writer<'_>, end: Timestamp) -> String {
+    let (language, last) = (writer.language, local(Timestamp(end.0.saturating_sub(1)), writer.venue));
+    let mut day = language.date(last.date());
+    if (last.hour(), last.minute()) != (23, 59) {
+        day = t!(language, "day-and-time", day = day, time = language.time(last.time())).into_owned();
+    }
+    t!(language, "mail-gift-card-until", day = day).into_owned()
 }
 
 /// From the bookings' lines and not from the order, whose totals follow those of its bookings with a delay.

@@ -1,7 +1,8 @@
 //! The lines and tickets of an order, grouped by slot.
 
+use jiff::Zoned;
 use jiff::civil::DateTime;
-use jiff::tz::Offset;
+use jiff::tz::{Offset, TimeZone};
 use rotunda_booking::catalogue::{ProductDefinition, ProductKind, VenueDefinition};
 use rotunda_booking::ids::SlotRef;
 use rotunda_booking::outcome::{BookingStatus, BookingView, LineView, TicketStatus, TicketView};
@@ -13,8 +14,6 @@ use crate::Leg;
 pub(crate) struct Visit<'a> {
     /// Index of the leg in the order.
     pub(crate) leg: usize,
-    /// Index of the slot among all slots of the leg.
-    pub(crate) index: usize,
     pub(crate) venue: &'a VenueDefinition,
     /// `None` if the product is not in the catalogue any more.
     pub(crate) product: Option<&'a ProductDefinition>,
@@ -47,6 +46,7 @@ pub(crate) fn select<'a>(
         venue,
         booking: Some(booking),
         payloads,
+        ..
     }) = legs.get(leg)
     else {
         return Vec::new();
@@ -56,15 +56,7 @@ pub(crate) fn select<'a>(
         let known = visits.iter().position(|visit| *visit.slot == line.slot);
         let index = known.unwrap_or(visits.len());
         if known.is_none() {
-            visits.push(Visit {
-                leg,
-                index,
-                venue,
-                product: venue.products.iter().find(|product| product.slug == line.slot.product),
-                slot: &line.slot,
-                lines: Vec::new(),
-                tickets: Vec::new(),
-            });
+            visits.push(Visit::new(leg, venue, &line.slot));
         }
         if is_selected(booking, number, line) {
             visits[index].lines.push(line);
@@ -82,7 +74,19 @@ pub(crate) fn select<'a>(
     visits
 }
 
-impl Visit<'_> {
+impl<'a> Visit<'a> {
+    /// Without lines and tickets.
+    pub(crate) fn new(leg: usize, venue: &'a VenueDefinition, slot: &'a SlotRef) -> Self {
+        Self {
+            leg,
+            venue,
+            product: venue.products.iter().find(|product| product.slug == slot.product),
+            slot,
+            lines: Vec::new(),
+            tickets: Vec::new(),
+        }
+    }
+
     pub(crate) fn is_day_pass(&self) -> bool {
         self.product.is_some_and(|product| product.kind == ProductKind::Day)
     }
@@ -104,6 +108,11 @@ impl Visit<'_> {
 pub(crate) fn local_start(slot: &SlotRef) -> DateTime {
     let offset = Offset::from_seconds(i32::from(slot.offset_minutes) * 60).unwrap_or(Offset::UTC);
     offset.to_datetime(instant(slot.start))
+}
+
+/// A moment in the venue's time zone.
+pub(crate) fn local(time: Timestamp, venue: &VenueDefinition) -> Zoned {
+    instant(time).to_zoned(TimeZone::get(&venue.time_zone).unwrap_or(TimeZone::UTC))
 }
 
 /// The same moment in jiff's type; 1970 if it is out of jiff's range.

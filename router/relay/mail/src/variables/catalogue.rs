@@ -3,7 +3,7 @@
 use rotunda_booking::catalogue::{Texts, Translation, VenueDefinition};
 use rotunda_booking::goods::GoodView;
 use rotunda_booking::outcome::LineView;
-use rotunda_languages::{Currency, LANGUAGES, Language, UnitNaming, t};
+use rotunda_languages::{Currency, LANGUAGES, Language, UnitNaming, calendar, t};
 
 use crate::visits::Visit;
 
@@ -58,13 +58,7 @@ impl<'a> Writer<'a> {
 
     /// The address on one line.
     pub(super) fn address(&self, venue: &VenueDefinition) -> Option<String> {
-        let lines = venue
-            .storefront
-            .address
-            .as_ref()?
-            .lines()
-            .map(|line| line.trim().trim_end_matches(','));
-        Some(lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join(", "))
+        venue.storefront.address.as_deref().map(calendar::one_line)
     }
 
     /// A product that is not in the catalogue any more has only its id.

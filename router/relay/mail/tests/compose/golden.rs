@@ -47,7 +47,7 @@ fn each_kind_of_mail_has_its_golden_text() {
         let mail = english(&sample);
         writeln!(all, "######## {name}\nFrom: {}\nSubject: {}", mail.sender, mail.subject).unwrap();
         writeln!(all, "Images: {}\n\n{}\n", mail.images.len(), mail.text.trim_end()).unwrap();
-        all += &mail.calendar.unwrap_or_default().replace("\r\n", "\n");
+        all += &mail.calendars.concat().replace("\r\n", "\n");
     }
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compose/golden.txt");
     if std::env::var_os("UPDATE_GOLDEN").is_some() {

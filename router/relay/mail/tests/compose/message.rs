@@ -8,6 +8,7 @@ use rotunda_booking::ids::VenueNo;
 use rotunda_booking::orders::Contact;
 use rotunda_booking::relay::{DisabledReason, Secrets, Subscription, SubscriptionId, Target};
 use rotunda_booking::ticket_key;
+use rotunda_booking::time::Timestamp;
 use rotunda_mail::sample::{NOW, Sample};
 use rotunda_mail::{ComposeError, Composer, Input};
 
@@ -77,7 +78,9 @@ fn addresses_that_routers_accept_get_mail() {
         ("taro..yamada.@example.jp", "\"taro..yamada.\"@example.jp"),
         ("anna@bücher.example", "anna@xn--bcher-kva.example"),
         ("jørgen@example.no", "jørgen@example.no"),
+        ("用户@例子。广告", "用户@xn--fsqu00a.xn--4rr70v"),
     ] {
+        assert!(rotunda_contacts::address::parse(typed).is_ok(), "{typed}");
         assert_eq!(recipient(typed), Ok(sent.to_owned()));
     }
     for wrong in [
@@ -125,7 +128,7 @@ fn names_from_the_catalogue_stay_text() {
         assert!(!mail.html.contains(markup), "{markup}");
     }
     assert!(mail.html.contains("&lt;b&gt;Sea&quot; &amp; {{ Sky }}"));
-    assert_eq!(mail.calendar.unwrap().matches("\nEND:VEVENT").count(), 1);
+    assert_eq!(mail.calendars[0].matches("\nEND:VEVENT").count(), 1);
 }
 
 #[test]
@@ -133,6 +136,8 @@ fn images_are_the_codes_of_the_tickets() {
     let sample = sold();
     let mail = english(&sample);
     assert_eq!(mail.images.len(), 3);
+    let related = mail.raw.split_once("multipart/related;").unwrap().1;
+    assert!(related.split("\r\n\r\n").next().unwrap().contains("type=\"text/html\""));
     for ((id, png), payload) in mail.images.iter().zip(&sample.legs[0].payloads) {
         assert!(mail.html.contains(&format!("src=\"cid:{id}\"")));
         assert!(png.len() < 3_000, "{} bytes", png.len());
@@ -158,6 +163,27 @@ fn images_are_the_codes_of_the_tickets() {
         canvas.apply_mask(MaskPattern::Checkerboard);
         assert_eq!(drawn, canvas.into_colors());
     }
+}
+
+#[test]
+fn confirmation_names_the_last_day_of_a_gift_card() {
+    let mut venue = tides();
+    venue.time_zone = "Pacific/Chatham".to_owned();
+    let mut sample = Sample::sold(&[&venue], 1, NOW).with_goods();
+    for (end, sentence) in [
+        ("2030-01-15T00:00:00+13:45", "including 14 January 2030."),
+        ("2030-01-15T02:42:30+13:45", "including 15 January 2030, 02:42."),
+    ] {
+        sample.expiries[0].1 = Timestamp::parse_rfc3339(end).unwrap();
+        let mail = english(&sample);
+        assert!(
+            mail.text.contains(sentence) && mail.html.contains(sentence),
+            "{}",
+            mail.text
+        );
+    }
+    sample.expiries.clear();
+    assert!(!english(&sample).text.contains("Valid up to"));
 }
 
 #[test]

@@ -114,7 +114,7 @@ pub(crate) struct Received {
     pub(crate) html: String,
     /// With their Content-IDs.
     pub(crate) images: Vec<(String, Vec<u8>)>,
-    pub(crate) calendar: Option<String>,
+    pub(crate) calendars: Vec<String>,
     pub(crate) errors: Vec<TemplateError>,
 }
 
@@ -126,10 +126,16 @@ pub(crate) fn receive(sample: &Sample, language: &str, templates: &[MailTemplate
         .parts
         .iter()
         .filter_map(|part| Some((part.content_id()?.to_owned(), part.contents().to_vec())));
-    let calendar = parsed
+    let calendars = parsed
         .parts
         .iter()
-        .find(|part| part.attachment_name() == Some("visit.ics"));
+        .filter(|part| part.is_content_type("text", "calendar"));
+    let calendars = calendars.map(|part| {
+        let file = String::from_utf8(part.contents().to_vec()).unwrap();
+        let method = part.content_type().unwrap().attribute("method").unwrap();
+        assert!(file.contains(&format!("\r\nMETHOD:{method}\r\n")), "{file}");
+        file
+    });
     Received {
         sender: parsed
             .from()
@@ -143,7 +149,7 @@ pub(crate) fn receive(sample: &Sample, language: &str, templates: &[MailTemplate
         text: parsed.body_text(0).unwrap().replace("\r\n", "\n"),
         html: parsed.body_html(0).unwrap().replace("\r\n", "\n"),
         images: images.collect(),
-        calendar: calendar.map(|part| String::from_utf8(part.contents().to_vec()).unwrap()),
+        calendars: calendars.collect(),
         errors: mail.template_errors,
         raw: raw.clone(),
     }
