@@ -52,7 +52,7 @@ const FORGET_AFTER: Duration = Duration::from_secs(30);
 
 type JobId = (SinkId, VenueNo);
 
-/// Delivers events until `stop` is cancelled. Then waits a few seconds for attempts that are under way, records the
+/// Delivers events until `stop` is cancelled. Then waits a limited time for attempts that are under way, records the
 /// positions and releases the leases. Dropping the future ends all work immediately, as a crash would.
 pub async fn run(cluster: Arc<dyn Cluster>, settings: Settings, stop: CancellationToken) {
     let Settings {

@@ -180,7 +180,7 @@ impl Deliverer<'_> {
                         // Before the permit is free, so that the next attempt sees an open breaker.
                         match &delivery {
                             Delivery::Delivered(_) => breaker.succeeded(),
-                            Delivery::Skipped => breaker.skipped(),
+                            Delivery::Skipped | Delivery::Left => breaker.skipped(),
                             Delivery::Failed(failure) => breaker.failed(failure, now.instant),
                         }
                         drop(permit);
@@ -218,6 +218,7 @@ impl Deliverer<'_> {
                     state.clear_failure();
                 }
             }
+            Delivery::Left => state.window.postpone(number, Instant::now() + OUTAGE_PAUSE),
             Delivery::Failed(failure) => {
                 let result = self.reschedule(state, number, failures, failure);
                 state.report(job, &report(result, failure.status, &failure.detail));

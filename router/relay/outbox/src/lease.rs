@@ -15,7 +15,7 @@ use rotunda_protocol::client::ClientError;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::job::{Job, JobEnd, JobState};
-use crate::settings::Receiver;
+use crate::settings::{Receiver, STOP_TIMEOUT};
 use crate::{batches, events, metrics};
 
 /// Length of a lease.
@@ -26,9 +26,6 @@ const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Time between two checkpoints if nothing has changed.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(3);
-
-/// How long a stopped job waits for its attempts.
-const GRACE: Duration = Duration::from_secs(3);
 
 /// What the dispatcher has seen of a sink at a venue.
 #[derive(Clone, Copy, Debug)]
@@ -99,9 +96,13 @@ async fn hold(job: &Job, mut lease: Lease, state: &Mutex<JobState>) -> JobEnd {
                 Receiver::Events { sink, retries, .. } => events::deliver(job, &**sink, retries, state).await,
             }
         });
+        let grace = match &job.sink.receiver {
+            Receiver::Batches(_) => STOP_TIMEOUT,
+            Receiver::Events { sink, .. } => sink.stop_timeout(),
+        };
         let out_of_grace = async {
             job.sink.stop.cancelled().await;
-            sleep(GRACE).await;
+            sleep(grace).await;
         };
         tokio::select! {
             biased;

@@ -44,6 +44,9 @@ pub const MAIL_RETRIES: &[Duration] = &[
     hours(24),
 ];
 
+/// How long a stopped job waits for its attempts, unless its sink says otherwise.
+pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(3);
+
 /// The wall clock. It decides when retries are due, never who holds a lease.
 pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 
@@ -161,8 +164,13 @@ pub struct BatchError {
 
 /// A receiver of single events: the mail server, or the URL of a subscription.
 pub trait EventSink: Send + Sync {
-    /// Makes one attempt. Must end within a minute, and may be cancelled.
+    /// Makes one attempt, which must have a deadline, and may be cancelled. The lease is renewed until it ends.
     fn deliver<'a>(&'a self, origin: &'a Origin, event: &'a FeedEvent) -> BoxFuture<'a, Delivery>;
+
+    /// How long a stopped job waits for its attempts. It cancels later ones, so the receiver may get their events twice.
+    fn stop_timeout(&self) -> Duration {
+        STOP_TIMEOUT
+    }
 }
 
 /// Makes the sinks of subscriptions.
@@ -182,6 +190,8 @@ pub enum Delivery {
     Delivered(u16),
     /// There is nothing to send for this event, for example because the order has no contact.
     Skipped,
+    /// The relay is stopping, and the receiver was not contacted. The event is left to the next relay.
+    Left,
     /// The attempt failed.
     Failed(Failure),
 }

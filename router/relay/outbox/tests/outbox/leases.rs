@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use rotunda_booking::query::EventPosition;
 use rotunda_booking::relay::{RelayCommand, SinkId};
-use rotunda_outbox::Start;
+use rotunda_outbox::{Delivery, Start};
 use tokio::time::sleep;
 
-use crate::receivers::{Broker, Endpoint};
+use crate::receivers::{Broker, Endpoint, OK};
 use crate::world::{TIDES, World, seconds, until};
 
 async fn has_all(world: &World, broker: &Broker) -> std::time::Duration {
@@ -65,6 +65,36 @@ async fn stopped_relay_hands_over_without_gap_or_duplicate() {
     world.hold(TIDES);
     assert!(has_all(&world, &broker).await < seconds(1));
     assert_eq!(broker.numbers(), all_events(&world));
+}
+
+#[tokio::test(start_paused = true)]
+async fn attempt_of_ten_minutes_keeps_its_lease() {
+    let (world, slow) = (World::new(), Endpoint::with_delay(seconds(600)));
+    let (_, event) = world.hold(TIDES);
+    let _relays = [(); 2].map(|()| world.relay(slow.as_mail(Start::Beginning), None));
+    sleep(seconds(1_300)).await;
+    assert_eq!(slow.calls_for(event).len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn stopped_relay_waits_for_a_slow_receiver_and_leaves_the_rest() {
+    let (world, slow, second) = (World::new(), Endpoint::with_delay(seconds(18)), Endpoint::new());
+    let ((_, begun), (_, left)) = (world.hold(TIDES), world.hold(TIDES));
+    slow.respond(move |number| if number == left { Delivery::Left } else { OK });
+    let leaving = world.relay(slow.as_mail(Start::Beginning), None);
+    until("both attempts", || !slow.calls_for(left).is_empty()).await;
+    let _standby = world.relay(second.as_mail(Start::Beginning), None);
+    leaving.stop().await;
+    until("the event that was left", || second.delivered().contains(&left)).await;
+    assert!(slow.delivered().contains(&begun) && !second.delivered().contains(&begun));
+    assert!(
+        world
+            .state(TIDES, &SinkId::Mail)
+            .unwrap()
+            .progress
+            .failing_since
+            .is_none()
+    );
 }
 
 #[tokio::test(start_paused = true)]

@@ -174,6 +174,10 @@ impl EventSink for Endpoint {
             delivery
         })
     }
+
+    fn stop_timeout(&self) -> Duration {
+        Duration::from_secs(20)
+    }
 }
 
 struct Internet(BTreeMap<&'static str, Arc<Endpoint>>);
