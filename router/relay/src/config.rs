@@ -25,7 +25,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::check::InvalidSetting;
 use self::flags::{Flags, VARIABLES};
-pub(crate) use self::mail::{MailServer, MailSetting, Security};
+pub(crate) use self::mail::{MailServer, MailSetting, OAuthSetting, Security};
 
 /// All settings with their final values. `deploy/config/relay.toml` describes them.
 #[derive(Clone, Debug, Deserialize, Serialize)]

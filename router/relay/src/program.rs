@@ -77,9 +77,9 @@ async fn serve(config: Config) -> anyhow::Result<()> {
     }));
     let keys = config.contact_keys_file.clone().map(Keys::read);
     let keys = keys.transpose()?.map(Arc::new);
-    let settings = sinks::settings(&config, &cluster, keys.as_ref())?;
-
     let stop = CancellationToken::new();
+    let settings = sinks::settings(&config, &cluster, keys.as_ref(), &stop)?;
+
     if config.exit_with_parent {
         shutdown::stop_with_parent(stop.clone()).context("cannot start threads")?;
     }

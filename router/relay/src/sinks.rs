@@ -12,6 +12,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::Error;
 use rotunda_booking::time::Timestamp;
 use rotunda_outbox::{Cluster, Settings};
+use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
 use crate::contact_keys::Keys;
@@ -21,11 +22,17 @@ pub(crate) fn settings(
     config: &Config,
     cluster: &Arc<dyn Cluster>,
     keys: Option<&Arc<Keys>>,
+    stop: &CancellationToken,
 ) -> anyhow::Result<Settings> {
     let mut sinks = Vec::new();
     let mut remind_before = None;
     if let (Some(setting), Some(keys)) = (&config.mail, keys) {
-        sinks.push(mail::sink(setting, Arc::clone(cluster), Arc::clone(keys))?);
+        sinks.push(mail::sink(
+            setting,
+            Arc::clone(cluster),
+            Arc::clone(keys),
+            stop.clone(),
+        )?);
         remind_before = setting.remind_before().map_err(Error::msg)?;
     }
     for setting in &config.broker {

@@ -187,7 +187,7 @@ mod nightly {
         server.set_rules(&json!({ TWIN: "silent" }));
         // The kernel still accepts its connections.
         server.process.pause();
-        let settings = format!("{}connections = 1\n", server.settings());
+        let settings = format!("{}connections = 1\naccept_timeout = \"5s\"\n", server.settings());
         shop.museums.cluster.add_relay(&settings).await;
         shop.customers.buy_pass(TWIN, "en").await;
         shop.until_attempt("did not answer the connection in time").await;

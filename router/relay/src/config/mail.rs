@@ -1,6 +1,7 @@
 //! The table `[mail]`, and the parsing of its values. `sinks::mail` reads the files that it names.
 
 use std::net::IpAddr;
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -10,6 +11,12 @@ use serde::{Deserialize, Serialize};
 /// Longest time between a reminder and its visit.
 const MAX_REMIND_BEFORE: Duration = Duration::from_secs(30 * 24 * 3_600);
 
+/// Largest value of the settings `accept_timeout` and `stop_timeout`.
+const MAX_TIMEOUT: Duration = Duration::from_secs(3_600);
+
+/// The endings of the names of Exchange Online's servers, which refuse a mailbox's fourth connection.
+const EXCHANGE_ONLINE: [&str; 2] = [".office365.com", ".outlook.com"];
+
 /// `[mail]`. Texts are empty if they are missing, because a flag may still supply them.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
@@ -18,10 +25,13 @@ pub(crate) struct MailSetting {
     pub(crate) plain: bool,
     pub(crate) username: Option<String>,
     pub(crate) password_file: Option<PathBuf>,
+    pub(crate) oauth: Option<OAuthSetting>,
     pub(crate) ca_file: Option<PathBuf>,
     pub(crate) from: String,
     pub(crate) shop_url: String,
-    pub(crate) connections: usize,
+    connections: Option<usize>,
+    accept_timeout: String,
+    stop_timeout: String,
     remind_before: String,
     pub(crate) networks: Vec<String>,
     pub(crate) venues: Vec<String>,
@@ -34,15 +44,30 @@ impl Default for MailSetting {
             plain: false,
             username: None,
             password_file: None,
+            oauth: None,
             ca_file: None,
             from: String::new(),
             shop_url: String::new(),
-            connections: 8,
+            connections: None,
+            // RFC 5321, 4.5.3.2.6.
+            accept_timeout: "10m".to_owned(),
+            // The systemd unit and the Helm chart kill a relay after 30 s.
+            stop_timeout: "20s".to_owned(),
             remind_before: "24h".to_owned(),
             networks: Vec::new(),
             venues: Vec::new(),
         }
     }
+}
+
+/// `[mail.oauth]`: the client with which the relay gets access tokens for `username`.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OAuthSetting {
+    pub(crate) token_url: String,
+    pub(crate) client_id: String,
+    pub(crate) client_secret_file: PathBuf,
+    pub(crate) scope: String,
 }
 
 /// How connections to the mail server are protected.
@@ -107,25 +132,50 @@ impl MailSetting {
         Ok(MailServer { host, port, security })
     }
 
+    /// Maximum number of connections to the server.
+    pub(crate) fn connections(&self) -> usize {
+        let is_exchange = |server: MailServer| EXCHANGE_ONLINE.iter().any(|ending| server.host.ends_with(ending));
+        let default = if self.server().is_ok_and(is_exchange) { 3 } else { 8 };
+        self.connections.unwrap_or(default)
+    }
+
+    /// How long the server may take to accept a mail that it has received.
+    pub(crate) fn accept_timeout(&self) -> Result<Duration, &'static str> {
+        timeout(&self.accept_timeout)
+    }
+
+    /// How long a stopping relay waits for the mails that it has begun.
+    pub(crate) fn stop_timeout(&self) -> Result<Duration, &'static str> {
+        timeout(&self.stop_timeout)
+    }
+
     /// `None` if reminders are off.
     pub(crate) fn remind_before(&self) -> Result<Option<Duration>, &'static str> {
-        const FORM: &str = "write 1m to 30d, such as \"90m\", \"24h\" or \"2d\", or \"off\"";
-        let text = self.remind_before.trim();
-        if text == "off" {
+        if self.remind_before.trim() == "off" {
             return Ok(None);
         }
-        let (digits, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit()).ok_or(FORM)?);
-        let seconds = match unit.trim_start() {
-            "m" => 60,
-            "h" => 3_600,
-            "d" => 24 * 3_600,
-            _ => return Err(FORM),
-        };
-        let count: u32 = digits.parse().map_err(|_| FORM)?;
-        let before = Duration::from_secs(u64::from(count) * seconds);
-        match !before.is_zero() && before <= MAX_REMIND_BEFORE {
-            true => Ok(Some(before)),
-            false => Err(FORM),
-        }
+        let before = duration(&self.remind_before, Duration::from_secs(60)..=MAX_REMIND_BEFORE);
+        before
+            .map(Some)
+            .ok_or("write 1m to 30d, such as \"90m\", \"24h\" or \"2d\", or \"off\"")
     }
+}
+
+fn timeout(text: &str) -> Result<Duration, &'static str> {
+    duration(text, Duration::from_secs(1)..=MAX_TIMEOUT).ok_or("write 1s to 1h, such as \"90s\" or \"10m\"")
+}
+
+/// Parses a number with a unit.
+fn duration(text: &str, allowed: RangeInclusive<Duration>) -> Option<Duration> {
+    let text = text.trim();
+    let (digits, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
+    let seconds = match unit.trim_start() {
+        "s" => 1,
+        "m" => 60,
+        "h" => 3_600,
+        "d" => 24 * 3_600,
+        _ => return None,
+    };
+    let count: u32 = digits.parse().ok()?;
+    Some(Duration::from_secs(u64::from(count) * seconds)).filter(|duration| allowed.contains(duration))
 }

@@ -5,10 +5,15 @@
 //! |---|---|
 //! | `venue_cache` | catalogues and templates, which all mails of a venue share |
 //! | `smtp` | connections to the server, and one mail's transaction |
+//! | `login`, `oauth` | the login with a password or an access token, and where tokens come from |
 //! | `refusal` | what a failed transaction means, and its text without the buyer's address |
 
+mod login;
+mod oauth;
 mod refusal;
 mod smtp;
+#[cfg(test)]
+mod tests;
 mod venue_cache;
 
 use std::fmt::Display;
@@ -17,17 +22,22 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, try_join_all};
 use lettre::Message;
+use rotunda_booking::calendar_entries::CalendarEntry;
 use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::orders::{Contact, LegRecord, OrderView};
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::query::{Answer, EventKind, Query};
 use rotunda_booking::relay::{FeedEvent, OrderChange, RelayAnswer, RelayQuery, SinkId, SubscriptionId};
+use rotunda_booking::time::Timestamp;
+use rotunda_booking::vouchers::{GiftCardCode, VoucherAnswer, VoucherQuery};
 use rotunda_contacts::ContactKeys;
 use rotunda_mail::{ComposeError, Composer, EVENT_KINDS, Input, Leg};
 use rotunda_outbox::{
     Cluster, Delivery, EventSink, Failure, FailureKind, MAIL_RETRIES, Origin, Receiver, Sink, Start, Venues,
 };
 use rotunda_protocol::client::ClientError;
+use rotunda_protocol::version::RULES_V4;
+use tokio_util::sync::CancellationToken;
 
 use self::smtp::Smtp;
 use self::venue_cache::VenueCache;
@@ -48,12 +58,13 @@ const MAX_CONNECTIONS: usize = 256;
 /// All mistakes in `[mail]` and in the files that it names.
 pub(crate) fn check(setting: &MailSetting) -> Vec<InvalidSetting> {
     let mut errors = Vec::new();
-    errors.extend(Smtp::new(setting).err());
+    errors.extend(Smtp::new(setting, CancellationToken::new()).err());
     errors.extend(composer(setting).err());
     if let Err(problem) = setting.remind_before() {
         errors.push(InvalidSetting::new("mail.remind_before", problem));
     }
-    if !(1..=MAX_CONNECTIONS).contains(&setting.connections) {
+    errors.extend(stop_timeout(setting).err());
+    if !(1..=MAX_CONNECTIONS).contains(&setting.connections()) {
         let problem = format!("must be 1 to {MAX_CONNECTIONS}");
         errors.push(InvalidSetting::new("mail.connections", problem));
     }
@@ -61,12 +72,18 @@ pub(crate) fn check(setting: &MailSetting) -> Vec<InvalidSetting> {
 }
 
 /// The sink for settings that have passed [`check`].
-pub(super) fn sink(setting: &MailSetting, cluster: Arc<dyn Cluster>, keys: Arc<Keys>) -> Result<Sink, InvalidSetting> {
+pub(super) fn sink(
+    setting: &MailSetting,
+    cluster: Arc<dyn Cluster>,
+    keys: Arc<Keys>,
+    stop: CancellationToken,
+) -> Result<Sink, InvalidSetting> {
     let sink = MailSink {
         cluster,
         keys,
         composer: composer(setting)?,
-        smtp: Smtp::new(setting)?,
+        smtp: Smtp::new(setting, stop)?,
+        stop_timeout: stop_timeout(setting)?,
         venues: VenueCache::default(),
     };
     Ok(Sink {
@@ -79,10 +96,15 @@ pub(super) fn sink(setting: &MailSetting, cluster: Arc<dyn Cluster>, keys: Arc<K
         start: Start::Recent(FIRST_EVENTS),
         receiver: Receiver::Events {
             sink: Arc::new(sink),
-            in_flight: setting.connections * ATTEMPTS_PER_CONNECTION,
+            in_flight: setting.connections() * ATTEMPTS_PER_CONNECTION,
             retries: MAIL_RETRIES,
         },
     })
+}
+
+fn stop_timeout(setting: &MailSetting) -> Result<Duration, InvalidSetting> {
+    let timeout = setting.stop_timeout();
+    timeout.map_err(|problem| InvalidSetting::new("mail.stop_timeout", problem))
 }
 
 fn composer(setting: &MailSetting) -> Result<Composer, InvalidSetting> {
@@ -103,6 +125,7 @@ struct MailSink {
     keys: Arc<Keys>,
     composer: Composer,
     smtp: Smtp,
+    stop_timeout: Duration,
     venues: VenueCache,
 }
 
@@ -111,11 +134,16 @@ struct StoredLeg {
     venue: Arc<VenueDefinition>,
     booking: Option<BookingView>,
     payloads: Vec<Option<Vec<u8>>>,
+    entries: Vec<CalendarEntry>,
 }
 
 impl EventSink for MailSink {
     fn deliver<'a>(&'a self, origin: &'a Origin, event: &'a FeedEvent) -> BoxFuture<'a, Delivery> {
         Box::pin(async move { self.attempt(origin, event).await.unwrap_or_else(Delivery::Failed) })
+    }
+
+    fn stop_timeout(&self) -> Duration {
+        self.stop_timeout
     }
 }
 
@@ -127,7 +155,7 @@ impl MailSink {
             (None, None) => None,
         };
         match message {
-            Some(message) => Box::pin(self.smtp.send(&message)).await.map(Delivery::Delivered),
+            Some(message) => Box::pin(self.smtp.send(&message)).await,
             None => Ok(Delivery::Skipped),
         }
     }
@@ -146,13 +174,22 @@ impl MailSink {
         let Some(buyer) = self.keys_for(&contact)?.open(&contact) else {
             return Ok(None);
         };
-        let legs = try_join_all(order.order.legs.iter().map(|leg| self.read_leg(leg)));
+        let legs = (0..).zip(&order.order.legs);
+        let legs =
+            try_join_all(legs.map(|(number, leg)| self.read_leg(leg, order.order.state.exchanges_of(number) > 0)));
         let templates = self.venues.templates(&*self.cluster, origin.venue);
         let (legs, templates) = tokio::try_join!(legs, templates).map_err(unanswered)?;
+        let expiries = match (event.view.kind, legs.first().and_then(|home| home.booking.as_ref())) {
+            (EventKind::OrderConfirmed | EventKind::OrderContactChanged, Some(home)) => {
+                self.expiries(home).await.map_err(unanswered)?
+            }
+            _ => Vec::new(),
+        };
         let legs = legs.iter().map(|leg| Leg {
             venue: &leg.venue,
             booking: leg.booking.as_ref(),
             payloads: &leg.payloads,
+            entries: &leg.entries,
         });
         let event_id = origin.event_id(event);
         let mail = self.composer.compose(&Input {
@@ -160,6 +197,7 @@ impl MailSink {
             event_id: &event_id,
             order: &order,
             legs: &legs.collect::<Vec<_>>(),
+            expiries: &expiries,
             to: &buyer.address,
             language: &buyer.language,
             templates: &templates,
@@ -191,7 +229,7 @@ impl MailSink {
 
     /// The tickets of a venue without a ticket key have no QR codes, as on the order's page. Only an interrupted import
     /// leaves a venue without one.
-    async fn read_leg(&self, leg: &LegRecord) -> Result<StoredLeg, ClientError> {
+    async fn read_leg(&self, leg: &LegRecord, is_exchanged: bool) -> Result<StoredLeg, ClientError> {
         let booking = async {
             match leg.booking {
                 Some(booking) => self.cluster.read(Query::SignedBooking { booking }).await,
@@ -203,11 +241,39 @@ impl MailSink {
             Answer::SignedBooking { booking, payloads } => (Some(booking), payloads),
             _ => (None, Vec::new()),
         };
+        let mut entries = Vec::new();
+        if let Some(booking) = leg.booking
+            && is_exchanged
+            && self.cluster.shard_map().cluster_version() >= RULES_V4
+            && let Answer::CalendarEntries(read) = self.cluster.read(Query::CalendarEntries { booking }).await?
+        {
+            entries = read;
+        }
         Ok(StoredLeg {
             venue,
             booking,
             payloads,
+            entries,
         })
+    }
+
+    /// The ends of the gift cards that a booking has sold. They come from the cards, because staff can change them.
+    async fn expiries(&self, booking: &BookingView) -> Result<Vec<(GiftCardCode, Timestamp)>, ClientError> {
+        let codes = booking.goods.iter().filter_map(|good| good.gift_card);
+        let queries = codes.map(|GiftCardCode { venue, secret }| Query::Voucher {
+            venue,
+            query: VoucherQuery::GiftCard(secret),
+        });
+        let reads: Vec<_> = queries.map(|query| self.cluster.read(query)).collect();
+        let mut expiries = Vec::new();
+        for answer in try_join_all(reads).await? {
+            if let Answer::Voucher(answer) = answer
+                && let VoucherAnswer::GiftCard { card, .. } = *answer
+            {
+                expiries.extend(card.expires_at.map(|end| (card.code, end)));
+            }
+        }
+        Ok(expiries)
     }
 
     /// The notice that a subscription was disabled. `None` if nobody asked for it, or it is out of date.

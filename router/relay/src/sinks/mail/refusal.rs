@@ -61,6 +61,10 @@ pub(super) enum Refusal {
     /// The connection or TLS failed, or the reply was not SMTP.
     Broken(Step, String),
     Timeout(Step),
+    /// The server refused the login with this code and text. The last text says what to check.
+    Login(u16, String, &'static str),
+    /// The login could not begin, for this reason.
+    NoLogin(String),
     NoStartTls,
     NoUtf8,
 }
@@ -85,6 +89,16 @@ impl Refusal {
                     ..failure(kind_of_reply(step, code, &text), detail)
                 }
             }
+            // The remedy comes first, because a long text is cut.
+            Self::Login(code, text, remedy) => {
+                let shown = without_address(&text, recipient);
+                let detail = format!("{remedy}; the mail server refused the login: {code} {shown}");
+                Failure {
+                    status: Some(code),
+                    ..failure(FailureKind::Outage, detail)
+                }
+            }
+            Self::NoLogin(problem) => failure(FailureKind::Outage, problem),
             Self::Broken(step, text) => {
                 let detail = format!("SMTP failed at {}: {}", step.name(), without_address(&text, recipient));
                 failure(step.without_reply(), detail)

@@ -10,24 +10,24 @@ use std::time::Duration;
 
 use lettre::Message;
 use lettre::address::{Address, Envelope};
-use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
 use parking_lot::Mutex;
-use rotunda_outbox::{Failure, FailureKind};
+use rotunda_outbox::{Delivery, Failure, FailureKind};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout, timeout_at};
+use tokio_util::sync::CancellationToken;
 
 use super::failure;
+use super::login::Login;
 use super::refusal::{Refusal, Step};
 use crate::config::{InvalidSetting, MailServer, MailSetting, Security, host_name};
 
 /// How long a mail waits for a free connection.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Time limit of one mail, from connecting to the server's last reply. With the queries and the queue before it, an
-/// attempt then ends within a minute.
+/// Time limit of a mail until its content is sent. The server has nothing yet, so giving up makes no duplicate.
 const SEND_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Time limit for connecting, TLS and login together.
@@ -48,7 +48,12 @@ pub(super) struct Smtp {
     server: MailServer,
     /// `None` for [`Security::Plain`].
     tls: Option<TlsParameters>,
-    login: Option<Credentials>,
+    login: Option<Login>,
+    /// Time limit for the content and its reply. A server may deliver the mail before it replies, so giving up early
+    /// makes duplicates.
+    accept_timeout: Duration,
+    /// The relay's stop. No mail begins after it, because its reply may come too late.
+    stop: CancellationToken,
     hello: ClientId,
     /// A permit for each connection that may be in use.
     connections: Semaphore,
@@ -58,7 +63,7 @@ pub(super) struct Smtp {
 
 impl Smtp {
     /// Reads the files that the settings name. Does not connect.
-    pub(super) fn new(setting: &MailSetting) -> Result<Self, InvalidSetting> {
+    pub(super) fn new(setting: &MailSetting, stop: CancellationToken) -> Result<Self, InvalidSetting> {
         let server = setting.server();
         let server = server.map_err(|problem| InvalidSetting::new("mail.server", problem))?;
         let tls = match (server.security, &setting.ca_file) {
@@ -77,18 +82,22 @@ impl Smtp {
         let is_usable = |name: &String| name.contains('.') && name.bytes().all(|byte| byte.is_ascii_graphic());
         let name = host_name().into_iter().chain(domain.map(str::to_owned)).find(is_usable);
         Ok(Self {
-            login: login(setting, &server)?,
+            login: Login::new(setting, &server)?,
+            accept_timeout: setting
+                .accept_timeout()
+                .map_err(|problem| InvalidSetting::new("mail.accept_timeout", problem))?,
+            stop,
             hello: name.map_or_else(ClientId::default, ClientId::Domain),
             server,
             tls,
-            connections: Semaphore::new(setting.connections.min(super::MAX_CONNECTIONS)),
+            connections: Semaphore::new(setting.connections().min(super::MAX_CONNECTIONS)),
             idle: Arc::default(),
             closer: std::sync::Once::new(),
         })
     }
 
-    /// Sends a mail, and returns the code of the server's last reply.
-    pub(super) async fn send(&self, message: &Message) -> Result<u16, Failure> {
+    /// Sends a mail, unless the relay stops before a connection is free.
+    pub(super) async fn send(&self, message: &Message) -> Result<Delivery, Failure> {
         let envelope = message.envelope();
         let ([recipient], Ok(content)) = (envelope.to(), String::from_utf8(message.formatted())) else {
             return Err(failure(
@@ -96,12 +105,18 @@ impl Smtp {
                 "the mail needs one recipient, and must be UTF-8",
             ));
         };
-        let Ok(_permit) = timeout(QUEUE_TIMEOUT, self.connections.acquire()).await else {
+        let permit = tokio::select! {
+            biased;
+            () = self.stop.cancelled() => return Ok(Delivery::Left),
+            permit = timeout(QUEUE_TIMEOUT, self.connections.acquire()) => permit,
+        };
+        let Ok(_permit) = permit else {
             let problem = "all connections to the mail server are busy; check the server, or raise mail.connections";
             return Err(failure(FailureKind::Outage, problem));
         };
         let sent = self.transact(envelope, recipient, &content).await;
-        sent.map_err(|refusal| refusal.into_failure(recipient))
+        sent.map(Delivery::Delivered)
+            .map_err(|refusal| refusal.into_failure(recipient))
     }
 
     async fn transact(&self, envelope: &Envelope, recipient: &Address, content: &str) -> Result<u16, Refusal> {
@@ -110,6 +125,7 @@ impl Smtp {
         let rcpt = Rcpt::new(recipient.clone(), Vec::new());
         within(deadline, Step::Recipient, connection.command(rcpt)).await?;
         within(deadline, Step::Message, connection.command(Data)).await?;
+        let deadline = Instant::now() + self.accept_timeout;
         let reply = within(deadline, Step::Message, connection.command(terminated(content))).await?;
         self.idle.lock().push((connection, Instant::now()));
         self.closer
@@ -156,8 +172,8 @@ impl Smtp {
             within(deadline, Step::StartTls, connection.starttls(tls, &self.hello)).await?;
         }
         if let Some(login) = &self.login {
-            let mechanisms = [Mechanism::Plain, Mechanism::Login];
-            within(deadline, Step::Login, connection.auth(&mechanisms, login)).await?;
+            let logged_in = timeout_at(deadline, login.perform(&mut connection)).await;
+            logged_in.map_err(|_| Refusal::Timeout(Step::Login))??;
         }
         Ok(connection)
     }
@@ -225,27 +241,7 @@ fn tls(host: &str, ca_file: Option<&Path>) -> Result<TlsParameters, InvalidSetti
         .map_err(|error| invalid(format!("contains an invalid certificate: {error}")))
 }
 
-fn login(setting: &MailSetting, server: &MailServer) -> Result<Option<Credentials>, InvalidSetting> {
-    let (username, file) = match (&setting.username, &setting.password_file) {
-        (None, None) => return Ok(None),
-        (Some(username), Some(file)) => (username, file),
-        (Some(_), None) => return Err(InvalidSetting::new("mail.username", "set password_file too")),
-        (None, Some(_)) => return Err(InvalidSetting::new("mail.password_file", "set username too")),
-    };
-    if server.security == Security::Plain && !server.is_loopback() {
-        let problem = "the password would cross the network without TLS; remove `plain`, or the login";
-        return Err(InvalidSetting::new("mail.plain", problem));
-    }
-    let invalid = |problem: String| InvalidSetting::new("mail.password_file", format!("{}: {problem}", file.display()));
-    let text = read(file).map_err(invalid)?;
-    let password = text.trim_end_matches(['\r', '\n']);
-    if password.is_empty() || password.contains(char::is_control) {
-        return Err(invalid("write only the password into it, on one line".to_owned()));
-    }
-    Ok(Some(Credentials::new(username.clone(), password.to_owned())))
-}
-
-fn read(file: &Path) -> Result<String, String> {
+pub(super) fn read(file: &Path) -> Result<String, String> {
     std::fs::read_to_string(file)
         .map_err(|error| format!("cannot be read: {error}. Check the path and its permissions"))
 }
