@@ -62,6 +62,22 @@ test('a gift card pays a whole order without the script, and keeps the rest', as
   assert.equal(await balanceOf(card), 2200);
 });
 
+test('a visitor replaces a promo code by a better one, and takes it and a gift card off again', async (t) => {
+  const [ana, card] = await Promise.all([arrive(t, { device: 'phone' }), issueCard(1000)]);
+  await api.post('/v1/admin/promo-codes', { code: 'TENTH', basis_points: 1000 });
+  await api.post('/v1/admin/promo-codes', { code: 'HALF', basis_points: 5000 });
+  await ana.hold(ownDay());
+  for (const code of ['tenth', 'half', card.code]) await redeem(ana, code);
+  await ana.button('Pay €4.00').waitFor();
+  await screenshot(ana.page, 'shop-code-remove');
+
+  await ana.follow(ana.page.getByRole('button', { name: /Remove the gift card/ }));
+  await ana.button('Pay €14.00').waitFor();
+  await ana.follow(ana.page.getByRole('button', { name: /Remove the code/ }));
+  await ana.button('Pay €28.00').waitFor();
+  await until(async () => (await balanceOf(card)) === 1000, 'the card has its money back');
+});
+
 test('ten concurrent orders share one card and three uses of a code, and return them', async () => {
   const [day, card] = [ownDay(), await issueCard(7000)];
   await api.post('/v1/admin/promo-codes', { code: 'THREE', amount: { amount: 500, currency: 'EUR' }, limit: 3 });

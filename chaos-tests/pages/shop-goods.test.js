@@ -68,7 +68,7 @@ test('a visitor without the script buys a gift card, and gets its code on the pa
   const [ana, money] = [await arrive(t, { script: false }), await watchMoney()];
   await ana.go('/shop/en/tides');
   await ana.follow(ana.page.getByRole('link', { name: 'Gift card' }));
-  await ana.see('It is valid for 36 months.');
+  await ana.see(/It is valid for 36 months\. Valid up to and including \d+ \w+ \d{4}\./);
   await ana.page.getByLabel('Or another amount').fill('9,99');
   await ana.proceed();
   await ana.see('Gift card: enter an amount from €10 to €10,000.');
@@ -80,6 +80,7 @@ test('a visitor without the script buys a gift card, and gets its code on the pa
   assert.equal((await ana.order()).goods[0].gift_card, undefined, 'an unpaid card has no code');
   await ana.beginPayment('card@example.org');
   await ana.payByCard();
+  await ana.see(/Valid up to and including \d+ \w+ \d{4}\./);
   const code = await ana.page.locator('.gift code').textContent();
   assert.equal((await api.as().post('/v1/gift-card-lookups', { code })).balance.amount, 4000);
   assert.ok((await mailTo('card@example.org', /Your order/)).text.includes(code));

@@ -135,20 +135,15 @@ test('a cancellation names the refund first, and pays it once although its respo
   assert.equal(await codeCount(ana), 0);
 });
 
-test('a pass that was used at one museum is refunded for the other, by the amount that the button names', async (t) => {
-  const { ana, order, money } = await withTickets(t, { pass: ['both', 'tides', 'tiles'] });
+test('a pass that was used at one museum can be changed for the other, but not cancelled', async (t) => {
+  const { ana, order } = await withTickets(t, { pass: ['both', 'tides', 'tiles'] });
   const scan = { venue: 'tides', ticket: order.tickets[0].qr, gate: 'north', device: 'scanner', device_seq: 1 };
   await shop.api.post('/v1/admissions', { ...scan, let_in: true });
   await ana.follow(ana.link('Change'));
   assert.equal(await ana.page.locator('input[name=venue]').inputValue(), 'tiles', 'only that museum is offered');
   await ana.follow(ana.link('Your tickets'));
-  await ana.follow(ana.link('Cancel'));
-  await ana.button('Cancel and get €19.00 back').waitFor();
-  assert.doesNotMatch(await ana.page.locator('main').textContent(), /Museum of Tides|€38/);
-  await ana.proceed();
-  await ana.see('11:00 Museum of Tides');
-  assert.equal(await codeCount(ana), 2);
-  await untilMoney(money, { captured: 0, refunded: 1900 });
+  await ana.see('A pass that was used cannot be cancelled here');
+  assert.equal(await ana.link('Cancel').count(), 0);
 });
 
 test('a ticket shows the number that the gate takes instead of its code', async (t) => {

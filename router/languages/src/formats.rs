@@ -139,6 +139,16 @@ impl Language {
         t!(self, "day-and-time", day = day, time = time).into_owned()
     }
 
+    /// `Valid up to and including 16 January 2027.`, with a time of day unless `end` is the midnight after that day.
+    pub fn valid_until(&self, end: jiff::civil::DateTime) -> String {
+        let last = end.saturating_sub(jiff::SignedDuration::from_millis(1));
+        let mut day = self.date(last.date());
+        if (last.hour(), last.minute()) != (23, 59) {
+            day = t!(self, "day-and-time", day = day, time = self.time(last.time())).into_owned();
+        }
+        t!(self, "valid-until", day = day).into_owned()
+    }
+
     /// `€28.00`, from minor units.
     pub fn money(&self, amount: i64, currency: Currency<'_>) -> String {
         let mut decimal = Decimal::from(amount);

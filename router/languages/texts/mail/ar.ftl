@@ -50,7 +50,6 @@ mail-subject-goods-cancellation = أُلغي جزء من طلبك: { $what }
 mail-title-goods-cancellation = أُلغي جزء من طلبك
 mail-goods-cancelled = أُلغي: { $goods }.
 mail-for-cancelled-goods = هذا الاسترداد مقابل ما أُلغي.
-mail-gift-card-until = صالح حتى { $day }.
 
 ## Invoices
 

@@ -50,7 +50,6 @@ mail-subject-goods-cancellation = Teil Ihrer Bestellung storniert: { $what }
 mail-title-goods-cancellation = Ein Teil Ihrer Bestellung ist storniert
 mail-goods-cancelled = Storniert: { $goods }.
 mail-for-cancelled-goods = Die Erstattung gilt für das, was storniert wurde.
-mail-gift-card-until = Gültig bis einschließlich { $day }.
 
 ## Invoices
 

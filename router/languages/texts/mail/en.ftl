@@ -50,7 +50,6 @@ mail-subject-goods-cancellation = Part of your order cancelled: { $what }
 mail-title-goods-cancellation = Part of your order is cancelled
 mail-goods-cancelled = Cancelled: { $goods }.
 mail-for-cancelled-goods = The refund is for what was cancelled.
-mail-gift-card-until = Valid up to and including { $day }.
 
 ## Invoices
 

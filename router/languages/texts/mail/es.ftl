@@ -50,7 +50,6 @@ mail-subject-goods-cancellation = Parte de su pedido cancelada: { $what }
 mail-title-goods-cancellation = Parte de su pedido está cancelada
 mail-goods-cancelled = Cancelado: { $goods }.
 mail-for-cancelled-goods = El reembolso corresponde a lo que se ha cancelado.
-mail-gift-card-until = Válido hasta el { $day }, inclusive.
 
 ## Invoices
 

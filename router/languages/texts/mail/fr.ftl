@@ -50,7 +50,6 @@ mail-subject-goods-cancellation = Commande annulée en partie : { $what }
 mail-title-goods-cancellation = Une partie de votre commande est annulée
 mail-goods-cancelled = Annulé : { $goods }.
 mail-for-cancelled-goods = Le remboursement correspond à ce qui a été annulé.
-mail-gift-card-until = Valable jusqu’au { $day } inclus.
 
 ## Invoices
 

@@ -50,7 +50,6 @@ mail-subject-goods-cancellation = ご注文の一部をキャンセルしまし�
 mail-title-goods-cancellation = ご注文の一部をキャンセルしました
 mail-goods-cancelled = キャンセル：{ $goods }。
 mail-for-cancelled-goods = キャンセルされた分の返金です。
-mail-gift-card-until = { $day }まで有効です。
 
 ## Invoices
 

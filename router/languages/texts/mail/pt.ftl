@@ -50,7 +50,6 @@ mail-subject-goods-cancellation = Parte da compra cancelada: { $what }
 mail-title-goods-cancellation = Parte da sua compra foi cancelada
 mail-goods-cancelled = Cancelado: { $goods }.
 mail-for-cancelled-goods = O reembolso refere-se ao que foi cancelado.
-mail-gift-card-until = Válido até { $day }, inclusive.
 
 ## Invoices
 

@@ -4,6 +4,7 @@
 
 list-separator = {"، "}
 day-and-time = { $day }، { $time }
+valid-until = صالح حتى { $day }.
 money-with-symbol = {"\u200F"}{ $amount }{"\u00A0\u2066"}{ $symbol }{"\u2069"}
 money-with-code =
     { $code ->

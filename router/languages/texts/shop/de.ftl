@@ -4,6 +4,7 @@
 
 list-separator = {", "}
 day-and-time = { $day }, { $time }
+valid-until = Gültig bis einschließlich { $day }.
 money-with-symbol = { $amount }{"\u00A0"}{ $symbol }
 money-with-code = { $amount }{"\u00A0"}{ $code }
 free = kostenlos

@@ -4,6 +4,7 @@
 
 list-separator = {", "}
 day-and-time = { $day } à { $time }
+valid-until = Valable jusqu’au { $day } inclus.
 money-with-symbol = { $amount }{"\u00A0"}{ $symbol }
 money-with-code = { $amount }{"\u00A0"}{ $code }
 free = gratuit

@@ -4,6 +4,7 @@
 
 list-separator = 、
 day-and-time = { $day } { $time }
+valid-until = { $day }まで有効です。
 money-with-symbol = { $symbol }{ $amount }
 money-with-code = { $code }{"\u00A0"}{ $amount }
 free = 無料

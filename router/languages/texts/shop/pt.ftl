@@ -4,6 +4,7 @@
 
 list-separator = {", "}
 day-and-time = { $day }, às { $time }
+valid-until = Válido até { $day }, inclusive.
 money-with-symbol = { $amount }{"\u00A0"}{ $symbol }
 money-with-code = { $amount }{"\u00A0"}{ $code }
 free = grátis

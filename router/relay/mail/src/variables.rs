@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 use rotunda_booking::catalogue::{Colour, VenueDefinition};
 use rotunda_booking::outcome::TicketStatus;
 use rotunda_booking::ticket_key;
-use rotunda_booking::time::Timestamp;
 use rotunda_languages::{Language, t};
 use serde::Serialize;
 
@@ -290,22 +289,14 @@ fn gift_cards(input: &Input<'_>, writer: &Writer<'_>, news: &News<'_>) -> Vec<Gi
         let expiry = input.expiries.iter().find(|(known, _)| *known == code);
         Some(GiftCard {
             code: code.to_string(),
-            valid_until: expiry.map(|(_, end)| valid_until(writer, *end)).unwrap_or_default(),
+            valid_until: expiry
+                .map(|(_, end)| writer.language.valid_until(local(*end, writer.venue).datetime()))
+                .unwrap_or_default(),
             name: writer.good(writer.venue, good).to_owned(),
             amount: writer.money(good.total),
         })
     });
     cards.collect()
-}
-
-/// Names the last day of a card, and the time if the card ends before that day does, as those of older versions do.
-fn valid_until(writer: &Writer<'_>, end: Timestamp) -> String {
-    let (language, last) = (writer.language, local(Timestamp(end.0.saturating_sub(1)), writer.venue));
-    let mut day = language.date(last.date());
-    if (last.hour(), last.minute()) != (23, 59) {
-        day = t!(language, "day-and-time", day = day, time = language.time(last.time())).into_owned();
-    }
-    t!(language, "mail-gift-card-until", day = day).into_owned()
 }
 
 /// From the bookings' lines and not from the order, whose totals follow those of its bookings with a delay.

@@ -94,7 +94,11 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
 /// the first day of the next one.
 fn end_of_card(today: Date, months: u32) -> Option<DateTime> {
     let day = today.checked_add(Span::new().try_months(months).ok()?).ok()?;
-    let last = if day.day() < today.day() { day.tomorrow().ok()? } else { day };
+    let last = if day.day() < today.day() {
+        day.tomorrow().ok()?
+    } else {
+        day
+    };
     Some(last.tomorrow().ok()?.into())
 }
 

@@ -17,7 +17,12 @@ pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     let mut purchase = Purchase::load(visit).await?;
     let goods = purchase.remaining_goods().count();
     let is_partial = purchase.retain_refundable();
-    let Some(terms) = purchase.order.refund_terms.as_ref().filter(|terms| !terms.lines.is_empty()) else {
+    let Some(terms) = purchase
+        .order
+        .refund_terms
+        .as_ref()
+        .filter(|terms| !terms.lines.is_empty())
+    else {
         return Ok(back_to_order(visit, None));
     };
     let amount = language.money(terms.amount.amount, purchase.currency());

@@ -42,7 +42,10 @@ pub(super) async fn look_up_gift_cards(visit: &Visit<'_>, purchase: &mut Purchas
     for line in purchase.order.goods.iter_mut().filter(|line| !line.cancelled) {
         if let Some(code) = &line.gift_card {
             let body = json!({ "code": code });
-            let card = visit.api.send::<Card>(Method::POST, "/v1/gift-card-lookups", None, &body).await;
+            let card = visit
+                .api
+                .send::<Card>(Method::POST, "/v1/gift-card-lookups", None, &body)
+                .await;
             line.ends = card.ok().and_then(|card| Some(card.expires_at?.0.instant));
         }
     }
