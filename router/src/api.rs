@@ -41,9 +41,12 @@ pub fn app(
     random: Arc<dyn RandomSource>,
     providers: BTreeMap<String, Arc<dyn Provider>>,
 ) -> Result<App, TokenError> {
-    let worker = checkout::worker(Arc::clone(&backend), Arc::clone(&random), providers);
+    let (link, settings) = (checkout::StateLink::default(), &config.payment_provider);
+    let worker = checkout::worker(backend.clone(), random.clone(), link.clone(), providers, settings);
     let parts = config.state_parts(backend, random, worker)?;
     let (pages, document) = documented_routes(config).finish();
     let pages = docs::add_pages(pages, &document); // GET /openapi.json, /docs
-    Ok(App::new(parts, pages, bookings::sale_handlers()))
+    let app = App::new(parts, pages, bookings::sale_handlers());
+    link.get_or_init(|| Arc::downgrade(app.state()));
+    Ok(app)
 }

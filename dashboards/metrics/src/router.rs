@@ -50,7 +50,7 @@ metrics! {
     ORDER_STUCK = Gauge Seconds "rotunda_order_stuck_seconds" []
         "How long the oldest order that is stuck has made no progress, after several attempts; 0 if there is none.";
     PAYMENT_CALLS = Counter Count "rotunda_payment_calls_total" ["provider" "call" "outcome"]
-        "Calls to payment providers, by outcome: ok, unavailable, failed, refused or wrong_setting.";
+        "Calls to payment providers, by outcome: ok, unavailable, failed, refused, wrong_setting, or unpayable for an amount that is too small or no multiple of the currency's step.";
     PAYMENT_CALL_SECONDS = Histogram Seconds "rotunda_payment_call_duration_seconds" ["provider" "call"]
         "Duration of a call to a payment provider, including its wait for the rate limit.";
     EVENT_STREAMS_DROPPED = Counter Count "rotunda_router_event_streams_dropped_total" ["reason"]

@@ -1,4 +1,4 @@
-//! `rotunda payments`: `check` tries an operator's keys with the code that routers use. `list` shows the orders that
+//! `rotunda payments`: `check` tries an operator's keys and settings with the code that routers use. `list` shows the orders that
 //! need a person, and `settle` records that a failed refund was paid out in another way ([`attention`]). [`reconcile`]
 //! compares the provider's statement with the orders.
 //!
@@ -9,17 +9,18 @@ mod attention;
 mod receiver;
 mod reconcile;
 mod report;
+mod setting;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use rotunda_payments::payment::{
-    Attempt, FrontEnd, NewPayment, NewRefund, Payment, PaymentId, PaymentRef, PaymentState,
+    Attempt, FrontEnd, NewPayment, NewRefund, PageDetails, Payment, PaymentId, PaymentRef, PaymentState,
 };
-use rotunda_payments::settings::{ProviderKind, ProviderSetting, SettingError};
+use rotunda_payments::settings::SettingError;
 use rotunda_payments::statement::{StatementPage, StatementQuery};
 use rotunda_payments::stripe::Stripe;
-use rotunda_payments::{Money, Provider as _, ProviderError, Timestamp};
+use rotunda_payments::{Currency, Money, Payable, Provider as _, ProviderError, Secret, Timestamp};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use self::receiver::Receiver;
@@ -30,11 +31,9 @@ use crate::failure::Failure;
 /// Used in place of a cluster's name, which is part of the idempotency keys for the provider: this command has no
 /// cluster.
 const CLUSTER: &str = "rotunda-payments-check";
-/// Amount of the test payment in whole units of its currency: above the minimum that providers accept, and small on a
-/// bank statement.
-const UNITS: i64 = 10;
-/// The same for currencies without a minor unit, such as the yen: providers do not accept ten yen.
-const UNITS_WITHOUT_MINOR: i64 = 1_000;
+/// The test payment is so many times the smallest one of its currency: 10.00 in euros. That is enough after a conversion
+/// to the account's currency, and for most methods.
+const TIMES_THE_MINIMUM: i64 = 20;
 /// How long the operator may take to pay.
 const PAY_DEADLINE: Duration = Duration::from_secs(30 * 60);
 const POLL_PAUSE: Duration = Duration::from_secs(2);
@@ -53,63 +52,59 @@ pub(crate) async fn run(arguments: PaymentsArguments) -> Result<(), Failure> {
         PaymentsCommand::Settle(settle) => return attention::settle(settle).await,
         PaymentsCommand::Reconcile(reconcile) => return reconcile::run(reconcile).await,
     };
-    let stripe = Arc::new(connect(&check)?);
+    let setting = setting::of(&check)?;
+    let secrets = setting.webhook_secrets().map_err(unusable)?;
+    if setting.is_live().map_err(unusable)? && !check.live {
+        return Err(
+            Failure::usage("this is a live key, which moves real money; nothing was sent")
+                .next("use a test key, which begins with sk_test_ or rk_test_, or add --live, which moves no money"),
+        );
+    }
+    if check.listen.is_some() && secrets.is_empty() {
+        return Err(Failure::usage("--listen needs the secret of the webhooks")
+            .next("add --webhook-secret-file, or webhook_secret_file to the settings"));
+    }
+    let stripe = Arc::new(setting.connect(CLUSTER).map_err(unusable)?.strict());
     let mut report = Report::new(stripe.is_live());
-    let outcome = steps(&check, &stripe, &mut report).await;
+    let outcome = steps(&check, &stripe, &secrets, &mut report).await;
     report.print(check.output);
     outcome
 }
 
-fn connect(arguments: &PaymentsCheckArguments) -> Result<Stripe, Failure> {
-    let setting = ProviderSetting {
-        name: "check".to_owned(),
-        kind: ProviderKind::Stripe,
-        secret_key_file: Some(arguments.secret_key_file.clone()),
-        secret_key_env: None,
-        webhook_secret_file: arguments.webhook_secret_file.clone(),
-        webhook_secret_env: None,
-        api_url: arguments.api_url.clone(),
-        requests_per_second: 25,
-        account_requests_per_second: None,
-        methods: Vec::new(),
-    };
-    let unusable = |error: SettingError| {
-        Failure::usage(error.problem())
-            .next("rotunda payments check --help; the keys are in the dashboard under Developers")
-    };
-    if setting.is_live().map_err(unusable)? && !arguments.live {
-        return Err(
-            Failure::usage("this is a live key, which moves real money; nothing was sent")
-                .next("use a test key, which begins with sk_test_ or rk_test_, or only read the account with --live"),
-        );
-    }
-    setting.connect(CLUSTER).map_err(unusable)
+fn unusable(error: SettingError) -> Failure {
+    Failure::usage(error.problem())
+        .next("rotunda payments check --help; the keys are in the dashboard under Developers")
 }
 
-async fn steps(arguments: &PaymentsCheckArguments, stripe: &Arc<Stripe>, report: &mut Report) -> Result<(), Failure> {
+async fn steps(
+    arguments: &PaymentsCheckArguments,
+    stripe: &Arc<Stripe>,
+    webhook_secrets: &[Secret],
+    report: &mut Report,
+) -> Result<(), Failure> {
     let receiver = Receiver::start(arguments, stripe).await?;
     let account = async { stripe.account().await.map_err(failure) };
     let described = |account: &Option<_>| report::account(account.as_ref());
     report.step("reading the account", account, described).await?;
-    if arguments.webhook_secret_file.is_some() {
-        let sample = receiver::try_sample(arguments, stripe);
+    if !webhook_secrets.is_empty() {
+        let sample = receiver::try_sample(webhook_secrets, stripe);
         let described =
             |(): &()| "a signed sample was accepted; only real events show that it is the endpoint's".to_owned();
         report.step("trying the webhook secret", sample, described).await?;
     }
-    if stripe.is_live() {
-        return Ok(());
-    }
-    let mut trial = Trial::create(arguments, stripe, &receiver, report).await?;
-    let outcome = trial.finish(arguments.pay, report).await;
-    if outcome.is_err() {
-        trial.clean_up().await;
-    }
-    outcome?;
-    if arguments.listen.is_some() {
-        let event = receiver.wait_for(&trial.payment.id, EVENT_DEADLINE);
-        let described = |count: &usize| format!("{count} verified");
-        report.step("waiting for a webhook", event, described).await?;
+    for (number, currency) in (1..).zip(&arguments.currency) {
+        let is_last = number == arguments.currency.len();
+        let mut trial = Trial::create(*currency, stripe, &receiver, report).await?;
+        let outcome = trial.finish(arguments.pay && is_last, report).await;
+        if outcome.is_err() {
+            trial.clean_up().await;
+        }
+        outcome?;
+        if arguments.listen.is_some() && is_last {
+            let event = receiver.wait_for(&trial.payment.id, EVENT_DEADLINE);
+            let described = |count: &usize| format!("{count} verified");
+            report.step("waiting for a webhook", event, described).await?;
+        }
     }
     Ok(())
 }
@@ -124,16 +119,12 @@ struct Trial<'a> {
 
 impl<'a> Trial<'a> {
     async fn create(
-        arguments: &PaymentsCheckArguments,
+        currency: Currency,
         stripe: &'a Stripe,
         receiver: &Receiver,
         report: &mut Report,
     ) -> Result<Self, Failure> {
-        let currency = arguments.currency;
-        let amount = match currency.digits() {
-            0 => UNITS_WITHOUT_MINOR,
-            digits => UNITS * 10_i64.pow(u32::from(digits)),
-        };
+        let amount = TIMES_THE_MINIMUM * Payable::of(currency.code()).minimum;
         let began = now();
         let new = NewPayment {
             id: PaymentId {
@@ -145,12 +136,13 @@ impl<'a> Trial<'a> {
             expires_at: began.plus_minutes(60),
             return_url: receiver.return_url(),
             front_end: FrontEnd::Hosted,
+            page: PageDetails::default(),
         };
         let create = repeat(began, |attempt| stripe.create(&new, attempt));
         let created = report
-            .step("creating a payment", create, |created| {
-                let address = created.redirect_url.as_deref().unwrap_or_default();
-                format!("{}, to be paid at {address}", new.amount)
+            .step("creating a payment", create, |created| match &created.redirect_url {
+                Some(address) if !stripe.is_live() => format!("{}, to be paid at {address}", new.amount),
+                _ => new.amount.to_string(),
             })
             .await?;
         Ok(Self {
@@ -298,14 +290,14 @@ fn failure(error: ProviderError) -> Failure {
         ProviderError::Repeat { .. } => {
             Failure::unreachable(text).next("check this machine's connection and --api-url, then try again")
         }
-        ProviderError::WrongSetting { .. } => Failure::failed(text)
-            .next("copy the secret key of the test mode again: https://dashboard.stripe.com/test/apikeys"),
+        ProviderError::WrongSetting { .. } => {
+            Failure::failed(text).next("copy the secret key again: https://dashboard.stripe.com/apikeys")
+        }
         ProviderError::ReadFirst { .. } | ProviderError::NewRound { .. } => {
             Failure::failed(text).next("try again; the command then makes a new payment")
         }
-        ProviderError::Refused { .. } => {
-            Failure::failed(text).next("correct what the provider's answer names, in its dashboard or with --currency")
-        }
+        ProviderError::Refused { .. } => Failure::failed(text)
+            .next("correct what the provider's answer names, in its dashboard, in `methods`, or with --currency"),
         ProviderError::WrongAmount { .. } => {
             Failure::failed(text).next("look at the payment in the provider's dashboard, and report this as a bug")
         }
@@ -325,33 +317,46 @@ mod tests {
 
     use hyper::body::Bytes;
     use hyper::{Request, Response};
-    use rotunda_payments::Secret;
+    use rotunda_payment_provider::{Provider, Reply, Settings};
     use rotunda_payments::stripe::StripeOptions;
     use rotunda_payments::transport::{Transport, TransportError};
 
     use super::*;
     use crate::args::Output;
 
-    /// Answers every request with the same account, and records the request.
-    #[derive(Default)]
-    struct Account(Mutex<Vec<String>>);
+    const KEY: &str = "sk_live_1";
+
+    /// The fake provider in this process, and the paths of the requests that have changed something there.
+    struct Account(Mutex<(Provider, Vec<String>)>);
 
     impl Transport for Account {
         fn send(
             &self,
             request: Request<Bytes>,
         ) -> Pin<Box<dyn Future<Output = Result<Response<Bytes>, TransportError>> + Send + '_>> {
-            let line = format!("{} {}", request.method(), request.uri().path());
-            self.0.lock().unwrap().push(line);
-            Box::pin(async { Ok(Response::new(Bytes::from_static(br#"{"id":"acct_1"}"#))) })
+            let form = request.uri().query().map(str::to_owned);
+            let request = rotunda_payment_provider::Request {
+                method: request.method().to_string(),
+                path: request.uri().path().to_owned(),
+                body: form.unwrap_or_else(|| String::from_utf8(request.body().to_vec()).unwrap()),
+                authorization: Some(format!("Bearer {KEY}")),
+                ..Default::default()
+            };
+            let (provider, changes) = &mut *self.0.lock().unwrap();
+            let Reply::Answer { answer, .. } = provider.handle(now().0.unsigned_abs(), &request) else {
+                panic!("no fault was ordered");
+            };
+            changes.extend((request.method == "POST").then_some(request.path));
+            let response = Response::builder().status(answer.status).body(answer.body.into());
+            Box::pin(async { Ok(response.unwrap()) })
         }
     }
 
     #[tokio::test]
-    async fn a_live_key_reads_the_account_and_nothing_else() {
+    async fn a_live_key_only_creates_and_expires_a_session_in_each_currency() {
         let options = StripeOptions {
             cluster: CLUSTER.to_owned(),
-            secret_key: Secret::new("sk_live_1"),
+            secret_key: Secret::new(KEY),
             webhook_secrets: Vec::new(),
             api_url: "https://stripe.invalid".to_owned(),
             requests_per_second: 25,
@@ -359,18 +364,24 @@ mod tests {
             methods: Vec::new(),
         };
         let arguments = PaymentsCheckArguments {
-            secret_key_file: "key".into(),
+            config: None,
+            provider: None,
+            secret_key_file: Some("key".into()),
             webhook_secret_file: None,
             api_url: None,
             pay: false,
             listen: None,
-            currency: "EUR".parse().unwrap(),
+            currency: ["HUF", "CZK", "KWD"].map(|code| code.parse().unwrap()).into(),
             live: true,
             output: Output::Table,
         };
-        let account = Arc::new(Account::default());
-        let stripe = Arc::new(Stripe::new(options, account.clone()));
-        steps(&arguments, &stripe, &mut Report::new(true)).await.unwrap();
-        assert_eq!(*account.0.lock().unwrap(), ["GET /v1/account"]);
+        let mut settings = Settings::new(KEY);
+        settings.managed_payments = true;
+        let account = Arc::new(Account(Mutex::new((Provider::new(settings), Vec::new()))));
+        let stripe = Arc::new(Stripe::new(options, account.clone()).strict());
+        steps(&arguments, &stripe, &[], &mut Report::new(true)).await.unwrap();
+        let changes = &account.0.lock().unwrap().1;
+        let ends: Vec<_> = changes.iter().filter_map(|path| path.rsplit('/').next()).collect();
+        assert_eq!(ends, ["sessions", "expire"].repeat(3));
     }
 }

@@ -20,6 +20,8 @@ struct Provider {
     /// Method and path of each request.
     requests: Vec<String>,
     metadata: Value,
+    /// The parameters of the new session.
+    form: String,
     /// Status of the checkout session, the page on which the buyer pays.
     session: &'static str,
     /// Status of the PaymentIntent, which moves the money; `None` until the buyer has paid.
@@ -57,6 +59,7 @@ impl Provider {
             }
             "POST /v1/checkout/sessions" => {
                 self.session = "open";
+                body.clone_into(&mut self.form);
                 self.metadata = json!({
                     "rotunda_order": parameter("metadata%5Brotunda_order%5D"),
                     "rotunda_payment": parameter("metadata%5Brotunda_payment%5D"),
@@ -270,6 +273,52 @@ fn a_live_key_is_refused_before_any_request() {
         assert!(errors.contains("live key") && errors.contains("next:"), "{errors}");
     }
     assert!(provider.lock().unwrap().requests.is_empty());
+}
+
+#[test]
+fn the_settings_of_a_router_are_tried() {
+    let (url, provider) = Provider::default().start();
+    let folder = tempfile::tempdir().unwrap();
+    let (key, file) = (folder.path().join("key"), folder.path().join("router.toml"));
+    std::fs::write(&key, "sk_test_1").unwrap();
+    let table = |name: &str, method: &str| {
+        format!(
+            "[[payment_provider]]\nname = {name:?}\nkind = \"stripe\"\napi_url = {url:?}\nsecret_key_file = {key:?}\n\
+             methods = [\"card\", {method:?}]\n"
+        )
+    };
+    let run = |method: &str, arguments: &[&str]| {
+        std::fs::write(
+            &file,
+            format!("workers = 2\n{}{}", table("zurich", "twint"), table("lisbon", method)),
+        )
+        .unwrap();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_rotunda"));
+        let output = command
+            .args(["payments", "check", "--config"])
+            .arg(&file)
+            .args(arguments)
+            .output()
+            .unwrap();
+        (output.status.code(), String::from_utf8(output.stderr).unwrap())
+    };
+    for (method, arguments, remedy) in [
+        ("ideal", &[][..], "--provider"),
+        ("idael", &["--provider", "lisbon"], "`idael`"),
+    ] {
+        let (code, errors) = run(method, arguments);
+        assert!(code == Some(2) && errors.contains(remedy), "{errors}");
+    }
+    assert!(provider.lock().unwrap().requests.is_empty());
+    let (code, errors) = run("ideal", &["--provider", "lisbon"]);
+    assert_eq!(code, Some(0), "{errors}");
+    assert!(
+        provider
+            .lock()
+            .unwrap()
+            .form
+            .contains("payment_method_types%5B1%5D=ideal")
+    );
 }
 
 #[test]

@@ -224,6 +224,20 @@ groups:
           description: "An order has made no progress for {{ $value | humanizeDuration }}, although the routers of {{ $labels.job }} try repeatedly. Its buyer may have paid."
           runbook_url: deploy/runbooks/OrdersStuck.md
 
+      - alert: PaymentsRefused
+        # A tenth, because a provider may refuse only the currency of one museum. More than one refusal: `increase`
+        # extrapolates, so a single one can count as a little more than 1.
+        expr: |
+          (sum by (release, job, provider) (increase(rotunda_payment_calls_total{call="create", outcome=~"refused|wrong_setting"}[30m])) > 1.5)
+            / sum by (release, job, provider) (increase(rotunda_payment_calls_total{call="create"}[30m])) > 0.1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Payment provider {{ $labels.provider }} refuses new payments"
+          description: "It has refused {{ $value | humanizePercentage }} of the new payments of {{ $labels.job }} in the last half hour. These buyers cannot pay."
+          runbook_url: deploy/runbooks/PaymentsRefused.md
+
       - alert: OutboxLag
         expr: max by (release, job, instance) (rotunda_router_changes_age_seconds) > 10
         for: 2m

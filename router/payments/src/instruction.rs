@@ -30,6 +30,11 @@ pub struct Instruction<'a> {
 pub enum Step<'a> {
     /// Create the payment.
     Create,
+    /// Create the payment without the optional parts that the provider has refused.
+    CreateReduced {
+        /// Number of refusals so far.
+        refusals: u8,
+    },
     /// Take the authorised money.
     Capture,
     /// Close the page where the buyer pays.
@@ -73,6 +78,7 @@ impl Instruction<'_> {
         put(&self.payment.number.to_string());
         match self.step {
             Step::Create => put("create"),
+            Step::CreateReduced { refusals } => put(&format!("create after {refusals} refusals")),
             Step::Capture => put("capture"),
             Step::Close => put("close"),
             Step::Void => put("void"),

@@ -16,6 +16,7 @@
 //! Begin with [`worker`], then see [`provider`] for the trait, [`payment`] for its types, and [`stripe`] for the
 //! implementation.
 
+pub mod binding;
 mod error;
 mod instruction;
 mod money;
@@ -34,6 +35,7 @@ pub use error::{ProviderError, WebhookError};
 pub use instruction::{IdempotencyKey, Instruction, Step};
 pub use money::{Currency, Money, UnknownCurrency};
 pub use provider::Provider;
+pub use rotunda_booking::money::Payable;
 pub use rotunda_booking::time::Timestamp;
 pub use secret::Secret;
 pub use worker::Worker;

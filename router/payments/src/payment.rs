@@ -41,14 +41,14 @@ impl Attempt {
     }
 }
 
-/// A payment to create. Its fields come from the replicated log, so that every attempt sends the same request.
+/// A payment to create. Its fields, except `page`, come from the replicated log, so that every attempt sends the same request.
 #[derive(Clone, Debug)]
 pub struct NewPayment {
     /// The payment.
     pub id: PaymentId,
     /// What the buyer owes: more than zero.
     pub amount: Money,
-    /// What the buyer reads as the thing bought, such as `Order 7K2M-9QXP`. No personal data.
+    /// Names the order in the provider's dashboard, such as `Order 7K2M-9QXP`. No personal data.
     pub description: String,
     /// When the order expires. Providers may keep their page open for longer; the worker then voids the payment.
     pub expires_at: Timestamp,
@@ -57,6 +57,20 @@ pub struct NewPayment {
     pub return_url: String,
     /// Where the buyer pays.
     pub front_end: FrontEnd,
+    /// What the provider's page shows. Empty with [`FrontEnd::Own`]: the caller's page knows it better.
+    pub page: PageDetails,
+}
+
+/// Details for the provider's page. They come from the catalogue and the order's contact, so they can differ between two
+/// attempts, or be missing. The provider then refuses the idempotency key, and a new round begins.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PageDetails {
+    /// The thing bought, in the buyer's language. It replaces [`NewPayment::description`] on the page.
+    pub title: Option<String>,
+    /// The buyer's language, as a canonical tag of BCP 47.
+    pub language: Option<String>,
+    /// The buyer's e-mail address, so that the buyer need not type it again.
+    pub email: Option<Secret>,
 }
 
 /// Where a buyer enters card data: in both cases it goes from the browser to the provider.

@@ -3,7 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
-/// A key of a provider's API, the secret of its webhooks, or the client secret with which a buyer's browser pays.
+/// A key of a provider's API, the secret of its webhooks, the client secret with which a buyer's browser pays, or a
+/// buyer's e-mail address.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(Arc<str>);
 

@@ -1,5 +1,5 @@
-//! The `[[payment_provider]]` tables of a router's settings file. The command `rotunda payments check` builds the same
-//! [`ProviderSetting`] from its arguments.
+//! The `[[payment_provider]]` tables of a router's settings file. The command `rotunda payments check` reads them too,
+//! or builds a [`ProviderSetting`] from its arguments.
 //!
 //! Secrets are never in the settings themselves, which more people read and which support bundles contain: a file or an
 //! environment variable has them.
@@ -10,8 +10,10 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rotunda_booking::ids::is_slug;
 use serde::{Deserialize, Serialize};
 
+use crate::binding::Binding;
 use crate::secret::Secret;
 use crate::stripe::{self, Stripe, StripeOptions};
 use crate::transport::{HttpTransport, Transport};
@@ -54,10 +56,20 @@ pub struct ProviderSetting {
     /// The same for all endpoints together [default: four times `requests_per_second`, as in Stripe's live mode].
     pub account_requests_per_second: Option<u32>,
     /// Methods of payment that buyers may choose, such as `card` and `ideal` [default: those that the provider's
-    /// dashboard has switched on]. Methods whose money arrives days later, such as `multibanco`, are useless: the
-    /// places are free again after an hour, and the money is returned.
+    /// dashboard has switched on]. A payment offers those that take its currency. Methods whose money arrives days
+    /// later, such as `sepa_debit`, are refused here, and left out of the dashboard's.
     #[serde(default)]
     pub methods: Vec<String>,
+    /// Ids of the museum networks whose money this provider takes. Without `networks` and `venues`, it takes that of all
+    /// venues that no other provider names.
+    #[serde(default)]
+    pub networks: Vec<String>,
+    /// Ids of the venues whose money this provider takes, even if another provider names their network.
+    #[serde(default)]
+    pub venues: Vec<String>,
+    /// Whether the provider's page gets the buyer's e-mail address, so that the buyer need not type it again.
+    #[serde(default = "default_prefill")]
+    pub prefill_email: bool,
 }
 
 /// The kinds of providers.
@@ -71,6 +83,10 @@ pub enum ProviderKind {
 /// The default of `requests_per_second`: Stripe's limit for each endpoint, unless Stripe has raised it for the account.
 fn default_rate() -> u32 {
     25
+}
+
+fn default_prefill() -> bool {
+    true
 }
 
 /// An invalid `[[payment_provider]]`.
@@ -104,6 +120,7 @@ impl SettingError {
 /// Returns the first error of each provider, with the provider's position in `settings`.
 #[must_use]
 pub fn check(settings: &[ProviderSetting]) -> Vec<(usize, SettingError)> {
+    let live = settings.iter().find(|setting| setting.is_live() == Ok(true));
     let check_one = |(index, setting): (usize, &ProviderSetting)| {
         let is_second = settings.iter().take(index).any(|other| other.name == setting.name);
         let error = if index >= MAX_PROVIDERS {
@@ -111,6 +128,13 @@ pub fn check(settings: &[ProviderSetting]) -> Vec<(usize, SettingError)> {
             Some(setting.error(None, problem))
         } else if is_second {
             Some(setting.error(Some("name"), "another provider has this name; choose a different one"))
+        } else if let Some(live) = live.filter(|_| setting.is_live() == Ok(false)) {
+            let problem = format!(
+                "has a test key, but `{}` has a live key, so test cards could buy real tickets; use only live keys, and \
+                 try test keys in another cluster",
+                live.name
+            );
+            Some(setting.error(None, problem))
         } else {
             setting.check().err()
         };
@@ -120,6 +144,36 @@ pub fn check(settings: &[ProviderSetting]) -> Vec<(usize, SettingError)> {
 }
 
 impl ProviderSetting {
+    /// A Stripe account with this name, without a key, and with all defaults.
+    #[must_use]
+    pub fn named(name: &str) -> Self {
+        Self {
+            name: name.to_owned(),
+            kind: ProviderKind::Stripe,
+            secret_key_file: None,
+            secret_key_env: None,
+            webhook_secret_file: None,
+            webhook_secret_env: None,
+            api_url: None,
+            requests_per_second: default_rate(),
+            account_requests_per_second: None,
+            methods: Vec::new(),
+            networks: Vec::new(),
+            venues: Vec::new(),
+            prefill_email: default_prefill(),
+        }
+    }
+
+    /// The networks and venues that the provider belongs to.
+    #[must_use]
+    pub fn binding(&self) -> Binding {
+        Binding {
+            provider: self.name.clone(),
+            networks: self.networks.clone(),
+            venues: self.venues.clone(),
+        }
+    }
+
     /// The origin of the pages where buyers pay, unless the account has a domain of its own for them.
     #[must_use]
     pub fn page_origin(&self) -> String {
@@ -150,6 +204,14 @@ impl ProviderSetting {
         Ok(stripe::KeyMode::of(&options.secret_key) != Ok(stripe::KeyMode::Test))
     }
 
+    /// The secrets of the provider's webhooks.
+    ///
+    /// # Errors
+    /// As [`ProviderSetting::check`].
+    pub fn webhook_secrets(&self) -> Result<Vec<Secret>, SettingError> {
+        Ok(self.options("check")?.webhook_secrets)
+    }
+
     /// Creates the provider for a cluster with this name. Sends no request yet.
     ///
     /// # Errors
@@ -160,7 +222,7 @@ impl ProviderSetting {
             let problem = format!("cannot create an HTTPS client: {error}; install ca-certificates");
             self.error(None, problem)
         })?;
-        Ok(Stripe::new(options, Arc::new(transport) as Arc<dyn Transport>))
+        Ok(Stripe::new(options, Arc::new(transport) as Arc<dyn Transport>).sending_email(self.prefill_email))
     }
 
     fn options(&self, cluster: &str) -> Result<StripeOptions, SettingError> {
@@ -174,15 +236,14 @@ impl ProviderSetting {
                 return Err(self.error(Some(setting), format!("{setting} must be 1 to {MAX_RATE}")));
             }
         }
-        let is_method = |method: &String| {
-            !method.is_empty()
-                && method
-                    .bytes()
-                    .all(|byte| byte.is_ascii_lowercase() || byte == b'_' || byte.is_ascii_digit())
-        };
-        if let Some(wrong) = self.methods.iter().find(|method| !is_method(method)) {
-            let problem = format!("`{wrong}` is not a method of payment; write it as Stripe does, such as \"card\"");
-            return Err(self.error(Some("methods"), problem));
+        for method in &self.methods {
+            stripe::check_method(method).map_err(|problem| self.error(Some("methods"), problem))?;
+        }
+        for (setting, ids) in [("networks", &self.networks), ("venues", &self.venues)] {
+            if let Some(wrong) = ids.iter().find(|id| !is_slug(id)) {
+                let problem = format!("`{wrong:.60}` in {setting} is not an id; copy it from the catalogue");
+                return Err(self.error(Some(setting), problem));
+            }
         }
         let key = self.read_secrets(
             ("secret_key_file", self.secret_key_file.as_deref()),
@@ -302,6 +363,9 @@ impl fmt::Debug for ProviderSetting {
             .field("requests_per_second", &self.requests_per_second)
             .field("account_requests_per_second", &self.account_requests_per_second)
             .field("methods", &self.methods)
+            .field("networks", &self.networks)
+            .field("venues", &self.venues)
+            .field("prefill_email", &self.prefill_email)
             .finish()
     }
 }
@@ -311,11 +375,8 @@ fn is_secret(text: &str) -> bool {
     SECRET_PREFIXES.iter().any(|prefix| text.starts_with(prefix))
 }
 
-/// Reads a file with secrets.
-///
-/// # Errors
-/// A message with the path and what to do.
-pub fn read_secret_file(path: &Path) -> Result<String, String> {
+/// Reads a file with secrets. The error has the path and what to do.
+fn read_secret_file(path: &Path) -> Result<String, String> {
     let unreadable = |error: std::io::Error| format!("cannot read {}: {error}", path.display());
     let file = File::open(path).map_err(unreadable)?;
     let mut text = String::new();
@@ -328,8 +389,7 @@ pub fn read_secret_file(path: &Path) -> Result<String, String> {
 
 /// The secrets in a file or variable: one a line, or separated by commas. Editors add line ends, byte order marks and
 /// quotes, which no secret contains.
-#[must_use]
-pub fn secrets_in(text: &str) -> Vec<Secret> {
+fn secrets_in(text: &str) -> Vec<Secret> {
     text.split(['\n', '\r', ','])
         .map(|line| line.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '"' | '\'')))
         .filter(|line| !line.is_empty() && !line.starts_with('#'))

@@ -5,15 +5,18 @@
 //! [`PaymentRef::transaction_id`] that of the PaymentIntent.
 //!
 //! Cards are authorised first and captured later. Methods that cannot do this, such as iDEAL, are offered too, and take
-//! the money directly.
+//! the money directly. Methods that pay days later are never offered.
 //!
 //! The API is documented at <https://docs.stripe.com/api>. This client uses the version [`VERSION`].
 
 mod amount;
 mod api;
+mod create;
 mod failure;
 mod form;
 mod key;
+mod locale;
+mod methods;
 mod objects;
 mod pace;
 mod refunds;
@@ -33,11 +36,12 @@ use rotunda_booking::time::Timestamp;
 use self::api::{Api, Endpoint};
 use self::form::Form;
 pub use self::key::{KeyMode, check_api_url, check_webhook_secret};
+pub use self::methods::check_method;
 use self::objects::{Account, Expandable, PaymentIntent, Session, SessionStatus};
 use crate::error::{ProviderError, WebhookError};
 use crate::instruction::{IdempotencyKey, Instruction, Step};
 use crate::payment::{
-    Attempt, CreatedPayment, FrontEnd, NewPayment, NewRefund, Payment, PaymentId, PaymentRef, PaymentState, Refund,
+    Attempt, CreatedPayment, NewPayment, NewRefund, Payment, PaymentId, PaymentRef, PaymentState, Refund,
 };
 use crate::provider::{Answer, Provider};
 use crate::secret::Secret;
@@ -49,13 +53,6 @@ pub const API_URL: &str = "https://api.stripe.com";
 /// The version of the API that this client speaks, whatever the account's default is. It is the first one in which
 /// later capture can be requested for cards only.
 pub const VERSION: &str = "2025-09-30.clover";
-
-const MINUTE: i64 = 60 * 1_000;
-/// Minimum and maximum time from the beginning of a round to the expiry of its session, in milliseconds. Stripe allows
-/// 30 minutes to 24 hours from the creation of the session. These limits are narrower, because all attempts of a round
-/// must send the same expiry: the difference leaves time for retries and for clocks that disagree.
-const MIN_SESSION: i64 = 60 * MINUTE;
-const MAX_SESSION: i64 = 23 * 60 * MINUTE;
 
 /// What a client for Stripe needs.
 #[derive(Clone, Debug)]
@@ -82,6 +79,8 @@ pub struct Stripe {
     cluster: String,
     methods: Vec<String>,
     webhook_secrets: Vec<Secret>,
+    sends_email: bool,
+    is_strict: bool,
 }
 
 impl fmt::Debug for Stripe {
@@ -114,6 +113,24 @@ impl Stripe {
             cluster: options.cluster,
             methods: options.methods,
             webhook_secrets: options.webhook_secrets,
+            sends_email: true,
+            is_strict: false,
+        }
+    }
+
+    /// Sets whether Stripe's page gets the buyer's e-mail address. By default it does.
+    #[must_use]
+    pub fn sending_email(self, sends_email: bool) -> Self {
+        Self { sends_email, ..self }
+    }
+
+    /// Makes the client report that Stripe refuses a method or an address, instead of trying again without it. For checks
+    /// of the settings.
+    #[must_use]
+    pub fn strict(self) -> Self {
+        Self {
+            is_strict: true,
+            ..self
         }
     }
 
@@ -144,73 +161,6 @@ impl Stripe {
     fn key(&self, payment: &PaymentId, step: Step<'_>, attempt: Attempt) -> IdempotencyKey {
         let cluster = &self.cluster;
         Instruction { cluster, payment, step }.key(attempt.round)
-    }
-
-    /// The request for a new session. It depends only on the replicated log and on the setting `methods`, so that all
-    /// attempts of a round send the same one: Stripe answers another request under the same idempotency key with an
-    /// error.
-    fn session_form(&self, payment: &NewPayment, attempt: Attempt) -> Result<Form, ProviderError> {
-        let began = attempt.round_began.0;
-        let expires_at = payment
-            .expires_at
-            .0
-            .clamp(began.saturating_add(MIN_SESSION), began.saturating_add(MAX_SESSION));
-        let mut form = Form::new();
-        form.put("mode", "payment");
-        form.put("line_items[0][quantity]", 1);
-        let price = "line_items[0][price_data]";
-        form.put(
-            &format!("{price}[currency]"),
-            payment.amount.currency.code().to_ascii_lowercase(),
-        );
-        form.put(&format!("{price}[unit_amount]"), amount::to_stripe(payment.amount)?);
-        form.put(&format!("{price}[product_data][name]"), &payment.description);
-        // Without this, buyers could pay in another currency, and the amounts would differ.
-        form.put("adaptive_pricing[enabled]", "false");
-        form.put("expires_at", expires_at.div_euclid(1_000));
-        put_metadata(&mut form, "metadata", &payment.id);
-        put_metadata(&mut form, "payment_intent_data[metadata]", &payment.id);
-        form.put("payment_intent_data[description]", &payment.description);
-        for (index, method) in self.methods.iter().enumerate() {
-            form.put(&format!("payment_method_types[{index}]"), method);
-        }
-        // Only cards are captured later: `payment_intent_data[capture_method]` would apply to all methods, and remove
-        // those that cannot be captured later.
-        if self.methods.is_empty() || self.methods.iter().any(|method| method == "card") {
-            form.put("payment_method_options[card][capture_method]", "manual");
-        }
-        match payment.front_end {
-            FrontEnd::Hosted => {
-                form.put("success_url", &payment.return_url);
-                form.put("cancel_url", &payment.return_url);
-            }
-            FrontEnd::Own => {
-                form.put("ui_mode", "custom");
-                form.put("return_url", &payment.return_url);
-            }
-        }
-        Ok(form)
-    }
-
-    async fn create_session(&self, payment: &NewPayment, attempt: Attempt) -> Result<CreatedPayment, ProviderError> {
-        let form = self.session_form(payment, attempt)?;
-        let key = self.key(&payment.id, Step::Create, attempt);
-        let session: Session = self
-            .api
-            .post(Endpoint::Create, "/v1/checkout/sessions", form, &key)
-            .await?;
-        amount::check(payment.amount, session.amount_total, session.currency.as_deref())?;
-        let created = CreatedPayment {
-            provider_id: session.id,
-            redirect_url: session.url.filter(|_| payment.front_end == FrontEnd::Hosted),
-            client_secret: session.client_secret.filter(|_| payment.front_end == FrontEnd::Own),
-        };
-        if created.redirect_url.is_none() && created.client_secret.is_none() {
-            return Err(ProviderError::NewRound {
-                reason: "Stripe's new session has neither an address nor a client secret".to_owned(),
-            });
-        }
-        Ok(created)
     }
 
     async fn session(&self, payment: &PaymentRef) -> Result<Session, ProviderError> {
@@ -301,12 +251,6 @@ impl Stripe {
             }),
         }
     }
-}
-
-/// The metadata by which webhooks and people find the order again. No personal data.
-fn put_metadata(form: &mut Form, prefix: &str, payment: &PaymentId) {
-    form.put(&format!("{prefix}[{}]", objects::ORDER), &payment.order);
-    form.put(&format!("{prefix}[{}]", objects::PAYMENT), payment.number);
 }
 
 /// Requests the PaymentIntent, its charge and the charge's fee in place of their ids, so that one request reads a whole

@@ -17,6 +17,7 @@ mod debits;
 mod extend;
 mod legs;
 mod payments;
+mod processing;
 mod reconcile;
 mod restored;
 mod tasks;
@@ -35,6 +36,8 @@ pub use self::legs::command_key;
 pub use self::payments::{order_number, read_order_number};
 pub use self::reconcile::{Difference, ReconcileError, ReconciledLine, ReconciledPage};
 pub use self::tasks::{DueWork, LeftOver, WebhookProblem};
+use crate::binding::Binding;
+use crate::payment::PageDetails;
 use crate::provider::Provider;
 
 /// Maximum number of steps in one call of [`Worker::drive`]. An order with ten legs and several payments needs some
@@ -57,6 +60,11 @@ pub trait Cluster: Send + Sync {
 
     /// The time now.
     fn now(&self) -> Timestamp;
+
+    /// The details for the page where the buyer pays this order. Details that cannot be read soon are left out.
+    fn page_details<'a>(&'a self, _order: &'a OrderView) -> BoxFuture<'a, PageDetails> {
+        Box::pin(std::future::ready(PageDetails::default()))
+    }
 }
 
 /// The cluster gave no answer, or the outcome of a command is unknown. The order's task stays due, so a worker tries
@@ -70,6 +78,7 @@ pub struct ClusterError(pub String);
 pub struct Worker {
     cluster: Arc<dyn Cluster>,
     providers: Arc<BTreeMap<String, Arc<dyn Provider>>>,
+    bindings: Arc<[Binding]>,
 }
 
 /// Whether [`Worker::drive`] reads payments that wait for their buyer, and refunds that are pending at the provider.
@@ -90,6 +99,8 @@ pub struct Driven {
     pub refusals: Vec<(Instruction, Refusal)>,
     /// Why a step could not be taken now, in words for operators.
     pub problems: Vec<String>,
+    /// The open payments whose money was on its way when they were last read.
+    processing: BTreeSet<u16>,
 }
 
 /// The result of a step.
@@ -98,6 +109,8 @@ enum Progress {
     Reports(Vec<Report>),
     /// The venue refused to cancel or exchange places, or to debit a voucher. Send the report to the order's home.
     Refused(Refusal, Report),
+    /// The money of this payment is on its way. Send the reports to the order's home.
+    Processing(u16, Vec<Report>),
     /// Nothing has changed.
     Nothing,
     /// The step could not be taken now, for this reason. The order's next task tries it again.
@@ -121,13 +134,38 @@ impl std::fmt::Debug for Worker {
 }
 
 impl Worker {
-    /// Creates a worker for a cluster, with its payment providers by name.
+    /// Creates a worker for a cluster, with its payment providers by name. Each of them serves all venues.
     #[must_use]
     pub fn new(cluster: Arc<dyn Cluster>, providers: BTreeMap<String, Arc<dyn Provider>>) -> Self {
+        let unbound = |name: &String| Binding {
+            provider: name.clone(),
+            ..Binding::default()
+        };
         Self {
             cluster,
+            bindings: providers.keys().map(unbound).collect(),
             providers: Arc::new(providers),
         }
+    }
+
+    /// Binds providers to networks and venues. A provider without an entry names none, and comes after the others.
+    #[must_use]
+    pub fn bound(self, mut bindings: Vec<Binding>) -> Self {
+        for known in self.bindings.iter() {
+            if bindings.iter().all(|binding| binding.provider != known.provider) {
+                bindings.push(known.clone());
+            }
+        }
+        Self {
+            bindings: bindings.into(),
+            ..self
+        }
+    }
+
+    /// The networks and venues of each provider, in the order of the settings.
+    #[must_use]
+    pub fn bindings(&self) -> &[Binding] {
+        &self.bindings
     }
 
     /// Names of the payment providers that this worker can call.
@@ -145,6 +183,7 @@ impl Worker {
             order,
             refusals: Vec::new(),
             problems: Vec::new(),
+            processing: BTreeSet::new(),
         };
         // Steps taken since the order's state last changed: taking them again now would change nothing.
         let mut tried: BTreeSet<Instruction> = BTreeSet::new();
@@ -164,8 +203,15 @@ impl Worker {
             };
             tried.insert(step);
             *taken.entry(step).or_default() += 1;
+            if let Some(payment) = step.payment() {
+                driven.processing.remove(&payment);
+            }
             let reports = match self.take(&driven.order, step).await? {
                 Progress::Reports(reports) => reports,
+                Progress::Processing(payment, reports) => {
+                    driven.processing.insert(payment);
+                    reports
+                }
                 Progress::Refused(refusal, report) => {
                     driven.refusals.push((step, refusal));
                     vec![report]

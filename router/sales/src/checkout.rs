@@ -6,9 +6,10 @@
 //! task, it claims the task through the log, so that the loops of other routers leave it alone for a while.
 
 mod measured;
+mod page;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -17,13 +18,15 @@ use futures::stream::FuturesUnordered;
 use metrics::gauge;
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::VenueNo;
-use rotunda_booking::orders::OrderCommand;
+use rotunda_booking::orders::{OrderCommand, OrderView};
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::Timestamp;
 use rotunda_front::backend::{Backend, ClientError};
+use rotunda_front::state::RouterState;
 use rotunda_front::trace::RandomSource;
 use rotunda_metrics::router as names;
+use rotunda_payments::payment::PageDetails;
 use rotunda_payments::settings::{ProviderSetting, SettingError};
 use rotunda_payments::worker::{Cluster, ClusterError, DueWork, command_key};
 use rotunda_payments::{Provider, Worker};
@@ -43,10 +46,14 @@ const MAX_PAUSE: Duration = Duration::from_secs(15 * 60);
 /// A problem is logged again after this time, if it persists.
 const LOG_INTERVAL: Duration = Duration::from_secs(300);
 
+/// The state of the router that a worker belongs to. It contains the worker, so it is set afterwards.
+pub type StateLink = Arc<OnceLock<Weak<RouterState>>>;
+
 /// The cluster behind a backend, as a payment worker uses it.
 struct OrderCluster {
     backend: Arc<dyn Backend>,
     random: Arc<dyn RandomSource>,
+    state: StateLink,
 }
 
 impl Cluster for OrderCluster {
@@ -90,6 +97,15 @@ impl Cluster for OrderCluster {
     fn now(&self) -> Timestamp {
         self.backend.now()
     }
+
+    fn page_details<'a>(&'a self, order: &'a OrderView) -> BoxFuture<'a, PageDetails> {
+        Box::pin(async move {
+            match self.state.get().and_then(Weak::upgrade) {
+                Some(state) => page::details(&state, order).await,
+                None => PageDetails::default(),
+            }
+        })
+    }
 }
 
 /// Connects to the payment providers of the settings. Sends no request yet.
@@ -97,6 +113,12 @@ impl Cluster for OrderCluster {
 /// # Errors
 /// If a setting is invalid, or a secret cannot be read.
 pub fn connect(settings: &[ProviderSetting]) -> Result<BTreeMap<String, Arc<dyn Provider>>, SettingError> {
+    if settings.iter().filter(|setting| !setting.binding().is_bound()).count() > 1 {
+        tracing::warn!(
+            "several payment providers have neither `networks` nor `venues`, so callers choose which of them gets the \
+             money; bind each to its museums"
+        );
+    }
     let connect = |setting: &ProviderSetting| {
         // The name of the cluster in idempotency keys. It can be the same for all clusters, because the numbers of
         // their orders at providers differ anyway.
@@ -106,14 +128,17 @@ pub fn connect(settings: &[ProviderSetting]) -> Result<BTreeMap<String, Arc<dyn 
     settings.iter().map(connect).collect()
 }
 
-/// Creates the payment worker of a router.
+/// Creates the payment worker of a router. `settings` binds the providers to their venues.
 #[must_use]
 pub fn worker(
     backend: Arc<dyn Backend>,
     random: Arc<dyn RandomSource>,
+    state: StateLink,
     providers: BTreeMap<String, Arc<dyn Provider>>,
+    settings: &[ProviderSetting],
 ) -> Worker {
-    Worker::new(Arc::new(OrderCluster { backend, random }), providers)
+    let bindings = settings.iter().map(ProviderSetting::binding).collect();
+    Worker::new(Arc::new(OrderCluster { backend, random, state }), providers).bound(bindings)
 }
 
 /// Does what is due for orders in all shards, until `stop`. The future is boxed so that this crate compiles it, and

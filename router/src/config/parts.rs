@@ -54,12 +54,10 @@ impl Config {
         Tokens::new(&self.admin_token, &self.token)
     }
 
-    /// The settings of the web pages. Buyers pay at the first payment provider.
+    /// The settings of the web pages.
     fn site(&self) -> rotunda_web::Settings {
-        let provider = self.payment_provider.first();
         rotunda_web::Settings {
-            payment_provider: provider.map(|provider| provider.name.clone()),
-            payment_origin: provider.map(ProviderSetting::page_origin),
+            payment_origins: self.payment_provider.iter().map(ProviderSetting::page_origin).collect(),
             stores_contacts: self.contact_keys_file.is_some(),
             sends_mail: self.sends_mail,
         }

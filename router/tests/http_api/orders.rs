@@ -5,6 +5,7 @@ mod calendar;
 mod contact;
 mod extend;
 mod lookup;
+mod providers;
 mod view;
 
 use std::sync::Arc;

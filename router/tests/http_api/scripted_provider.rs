@@ -10,8 +10,8 @@ use parking_lot::Mutex;
 use rotunda_booking::orders::Fee;
 use rotunda_booking::time::Timestamp;
 use rotunda_payments::payment::{
-    Attempt, CreatedPayment, Dispute, DisputeState, FrontEnd, NewPayment, NewRefund, Payment, PaymentId, PaymentRef,
-    PaymentState, Refund, RefundState,
+    Attempt, CreatedPayment, Dispute, DisputeState, FrontEnd, NewPayment, NewRefund, PageDetails, Payment, PaymentId,
+    PaymentRef, PaymentState, Refund, RefundState,
 };
 use rotunda_payments::provider::Answer;
 use rotunda_payments::statement::{Movement, StatementLine, StatementPage, StatementQuery};
@@ -40,6 +40,7 @@ struct Known {
     round: u32,
     /// The return address, and until when the buyer can pay.
     page: (String, Timestamp),
+    details: PageDetails,
     amount: Money,
     state: PaymentState,
     refunds: Vec<Refund>,
@@ -56,6 +57,11 @@ impl ScriptedProvider {
     /// The return address of a payment, and until when the buyer can make it.
     pub(crate) fn page(&self, number: usize) -> (String, Timestamp) {
         self.0.lock().payments[number - 1].page.clone()
+    }
+
+    /// What the page of a payment shows.
+    pub(crate) fn details(&self, number: usize) -> PageDetails {
+        self.0.lock().payments[number - 1].details.clone()
     }
 
     /// Adds a dispute to a payment, as when the buyer disputes it at the bank.
@@ -139,6 +145,7 @@ impl Provider for ScriptedProvider {
                     id: payment.id.clone(),
                     round: attempt.round,
                     page: page.clone(),
+                    details: payment.page.clone(),
                     amount: payment.amount,
                     state: PaymentState::Open,
                     refunds: Vec::new(),

@@ -40,6 +40,11 @@ pub(crate) struct Refusal {
     pub(crate) code: String,
     #[serde(default)]
     errors: Vec<Issue>,
+    /// With `payment_refused`: why another payment would be refused too.
+    pub(crate) reason: Option<String>,
+    /// Whether the buyer has paid, and the money has not arrived yet.
+    #[serde(default)]
+    pub(crate) payment_processing: bool,
 }
 
 #[derive(Debug, Deserialize)]

@@ -16,6 +16,7 @@ mod route;
 mod shop;
 mod staff;
 
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 use bytes::Bytes;
@@ -32,10 +33,8 @@ use route::Target;
 /// What the pages need to know of the router's settings.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    /// Name of the payment provider that buyers pay at; `None` if the router has none.
-    pub payment_provider: Option<String>,
-    /// Origin of its pages, such as `https://checkout.stripe.com`. Forms may lead there directly.
-    pub payment_origin: Option<String>,
+    /// Origins of the payment providers' pages, such as `https://checkout.stripe.com`. Forms may lead there directly.
+    pub payment_origins: BTreeSet<String>,
     /// Whether the router can store e-mail addresses. If not, the shop asks for none.
     pub stores_contacts: bool,
     /// Whether a relay mails the tickets to buyers. Only then does the shop promise a mail.

@@ -314,6 +314,9 @@ pub(crate) struct Order {
     pub(crate) extensions_left: u32,
     #[serde(default)]
     pub(crate) has_contact: bool,
+    /// Whether the buyer has paid, and the money has not arrived yet. Only a confirmation reports it.
+    #[serde(default)]
+    pub(crate) payment_processing: bool,
     pub(crate) legs: Vec<Leg>,
     #[serde(default)]
     pub(crate) goods: Vec<GoodLine>,

@@ -9,14 +9,18 @@ use rotunda_payments::Currency;
 use super::{Output, RouterArguments};
 
 const STEPS: &str = "\
-The command reads the account, creates a payment of 10.00, reads it and voids it, all in the provider's test mode. With --pay it waits
-until you have paid on the provider's page, for example with the test card 4242 4242 4242 4242, then captures and refunds the money.
+The command reads the account, creates a small payment in each currency, reads it and voids it. With --config it sends what the routers
+send, with their key and their `methods`. With --pay it waits until you have paid on the provider's page, for example with the test card
+4242 4242 4242 4242, then captures and refunds the money.
+
+Live accounts can refuse what their test mode accepts, so also run the command with --live. It then moves no money: nobody sees the page.
 
 A webhook's secret is tried on a sample. That shows that the file is readable, but only real events show that it is the right one: let
 the provider send them to --listen. The Stripe CLI forwards them to this machine, and prints the secret to use:
   stripe listen --forward-to 127.0.0.1:9000
 
 Examples:
+  rotunda payments check --config /etc/rotunda/router.toml --currency EUR,JPY --live
   rotunda payments check --secret-key-file stripe-test-key
   rotunda payments check --secret-key-file stripe-test-key --webhook-secret-file webhook-secret --listen 127.0.0.1:9000 --pay
 
@@ -30,7 +34,7 @@ pub(crate) struct PaymentsArguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PaymentsCommand {
-    /// Try your own test keys against Stripe: create, void, capture and refund a payment, and receive webhooks.
+    /// Try your keys and settings against Stripe: create, void, capture and refund a payment, and receive webhooks.
     Check(PaymentsCheckArguments),
     /// List orders that need a person: failed refunds, disputes, and orders that make no progress.
     List(PaymentsListArguments),
@@ -92,9 +96,15 @@ pub(crate) struct PaymentsSettleArguments {
 #[derive(Args, Debug)]
 #[command(after_help = STEPS)]
 pub(crate) struct PaymentsCheckArguments {
-    /// File with the secret key, which begins with sk_test_ or rk_test_.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) secret_key_file: PathBuf,
+    /// The settings file of a router, whose payment provider is tried.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["secret_key_file", "webhook_secret_file", "api_url"])]
+    pub(crate) config: Option<PathBuf>,
+    /// Name of the payment provider in that file [default: the only one].
+    #[arg(long, value_name = "NAME", conflicts_with = "secret_key_file")]
+    pub(crate) provider: Option<String>,
+    /// Instead of --config: file with the secret key, which begins with sk_test_ or rk_test_.
+    #[arg(long, value_name = "FILE", required_unless_present = "config")]
+    pub(crate) secret_key_file: Option<PathBuf>,
     /// File with the secret of the webhook endpoint, which begins with whsec_.
     #[arg(long, value_name = "FILE")]
     pub(crate) webhook_secret_file: Option<PathBuf>,
@@ -105,12 +115,12 @@ pub(crate) struct PaymentsCheckArguments {
     #[arg(long)]
     pub(crate) pay: bool,
     /// Receive webhooks at this address, and wait for one about the test payment.
-    #[arg(long, value_name = "ADDRESS", requires = "webhook_secret_file")]
+    #[arg(long, value_name = "ADDRESS")]
     pub(crate) listen: Option<SocketAddr>,
-    /// Currency of the test payment.
-    #[arg(long, value_name = "CODE", default_value = "EUR")]
-    pub(crate) currency: Currency,
-    /// Accept a live key, and only read the account with it.
+    /// Currencies of the test payments, separated by commas: name those of your museums. --pay and --listen use the last.
+    #[arg(long, value_name = "CODE", default_value = "EUR", value_delimiter = ',')]
+    pub(crate) currency: Vec<Currency>,
+    /// Accept a live key. Payments are only created and closed again, which moves no money.
     #[arg(long, conflicts_with_all = ["pay", "listen"])]
     pub(crate) live: bool,
     /// Output format.

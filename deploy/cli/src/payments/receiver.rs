@@ -15,9 +15,8 @@ use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use rotunda_payments::payment::PaymentId;
-use rotunda_payments::settings::{read_secret_file, secrets_in};
 use rotunda_payments::stripe::{Stripe, webhook};
-use rotunda_payments::{Provider as _, WebhookError};
+use rotunda_payments::{Provider as _, Secret, WebhookError};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::timeout;
@@ -127,14 +126,12 @@ impl Receiver {
     }
 }
 
-/// Signs a sample with the secret of the file, and lets the provider's client verify it.
-pub(super) async fn try_sample(arguments: &PaymentsCheckArguments, stripe: &Stripe) -> Result<(), Failure> {
+/// Signs a sample with each secret, and lets the provider's client verify it.
+pub(super) async fn try_sample(secrets: &[Secret], stripe: &Stripe) -> Result<(), Failure> {
     const SAMPLE: &[u8] = br#"{"object":"event","type":"sample","data":{"object":{"object":"sample"}}}"#;
-    let file = arguments.webhook_secret_file.as_deref().unwrap_or_else(|| "".as_ref());
-    let text = read_secret_file(file).map_err(Failure::usage)?;
-    for secret in secrets_in(&text) {
+    for secret in secrets {
         let mut headers = HeaderMap::new();
-        let signature = HeaderValue::try_from(webhook::sign(&secret, now(), SAMPLE));
+        let signature = HeaderValue::try_from(webhook::sign(secret, now(), SAMPLE));
         headers.insert(
             webhook::HEADER,
             signature.map_err(|error| Failure::failed(error.to_string()))?,

@@ -23,6 +23,12 @@ pub(crate) enum Card {
     Ideal,
     /// A payment with Bancontact, which is captured immediately.
     Bancontact,
+    /// A payment with WeChat Pay, which is captured immediately.
+    WechatPay,
+    /// A debit, whose money arrives days later.
+    SepaDebit,
+    /// A voucher that the buyer never pays.
+    Multibanco,
 }
 
 /// Reasons for which a step has no effect.
@@ -46,6 +52,9 @@ impl Card {
             Self::Ok | Self::Declined | Self::ThreeDSecure => Method::Card,
             Self::Ideal => Method::Ideal,
             Self::Bancontact => Method::Bancontact,
+            Self::WechatPay => Method::WechatPay,
+            Self::SepaDebit => Method::SepaDebit,
+            Self::Multibanco => Method::Multibanco,
         }
     }
 }
@@ -60,7 +69,8 @@ pub(crate) fn open(store: &Store, id: &str) -> Result<Session, Refusal> {
     }
 }
 
-/// Confirms the payment. The returned payment is captured, authorised, declined, or waits for 3-D Secure.
+/// Confirms the payment. The returned payment is captured, authorised, declined, delayed, or waits for 3-D
+/// Secure.
 pub(crate) fn pay(
     context: &Context<'_>,
     store: &mut Store,
@@ -97,7 +107,7 @@ pub(crate) fn pay(
             payments::emit(context, store, "payment_intent.requires_action", &payment);
             Ok(payment)
         }
-        Card::Ok | Card::Ideal | Card::Bancontact => Ok(finish(context, store, faults, session, payment)),
+        _ => Ok(finish(context, store, faults, session, payment)),
     }
 }
 
@@ -143,7 +153,7 @@ fn new_payment(now: Millis, store: &mut Store, session: &Session) -> Payment {
     }
 }
 
-fn decline(context: &Context<'_>, store: &mut Store, mut payment: Payment, decline: Decline) -> Payment {
+pub(crate) fn decline(context: &Context<'_>, store: &mut Store, mut payment: Payment, decline: Decline) -> Payment {
     payment.status = payments::Status::RequiresPaymentMethod;
     payment.error = Some(decline);
     if let Some(charge) = &mut payment.charge {
@@ -154,7 +164,7 @@ fn decline(context: &Context<'_>, store: &mut Store, mut payment: Payment, decli
     payment
 }
 
-/// Captures or authorises the payment, and completes its session.
+/// Captures or authorises the payment, or lets it wait for a delayed method, and completes its session.
 fn finish(
     context: &Context<'_>,
     store: &mut Store,
@@ -163,7 +173,14 @@ fn finish(
     mut payment: Payment,
 ) -> Payment {
     payment.error = None;
-    let event = if payment.is_by_card() && payment.capture != Capture::Automatic {
+    let method = payment.charge.as_ref().map(|charge| charge.method);
+    let event = if method == Some(Method::SepaDebit) {
+        payment.status = payments::Status::Processing;
+        "payment_intent.processing"
+    } else if method == Some(Method::Multibanco) {
+        payment.status = payments::Status::RequiresAction;
+        "payment_intent.requires_action"
+    } else if payment.is_by_card() && payment.capture != Capture::Automatic {
         payment.status = payments::Status::RequiresCapture;
         if let Some(charge) = &mut payment.charge {
             charge.capture_before = Some(context.now + context.authorisation_lifetime);

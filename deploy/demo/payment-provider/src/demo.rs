@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::buyer::{self, Card, Refusal};
 use crate::disputes::Act;
 use crate::faults::{Faults, Order};
-use crate::payments::{Payment, Status};
+use crate::payments::Status;
 use crate::provider::Context;
 use crate::store::Store;
 use crate::{Answer, Request, book, disputes, page};
@@ -20,7 +20,7 @@ const PAGES: &str = "/c/pay/";
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Pay {
-    /// The address of the hosted page, or the session's id.
+    /// The address of the hosted page, the session's id, or its client secret.
     redirect_url: String,
     card: ScriptedCard,
 }
@@ -35,6 +35,9 @@ enum ScriptedCard {
     ThreeDSecureRefused,
     Ideal,
     Bancontact,
+    WechatPay,
+    SepaDebit,
+    Multibanco,
 }
 
 #[derive(Deserialize)]
@@ -84,7 +87,8 @@ pub(crate) fn handle(
 
 const PAY: &str = concat!(
     r#"{ "redirect_url": "http://.../c/pay/cs_test_...", "card": "ok" }, "#,
-    "where card may also be declined, three_d_secure, three_d_secure_refused, ideal or bancontact"
+    "where card may also be declined, three_d_secure, three_d_secure_refused, ideal, bancontact, wechat_pay, ",
+    "sepa_debit or multibanco"
 );
 const DISPUTE: &str =
     r#"{ "payment_intent": "pi_...", "act": "chargeback" }, where act may also be inquiry, won or lost"#;
@@ -110,11 +114,15 @@ fn scripted_buyer(
 ) -> Result<Value, (u16, String)> {
     let url = pay.redirect_url.split(['?', '#']).next().unwrap_or_default();
     let id = url.rsplit('/').next().unwrap_or_default();
+    let id = id.split("_secret_").next().unwrap_or_default();
     let (card, approves) = match pay.card {
         ScriptedCard::Ok => (Card::Ok, None),
         ScriptedCard::Declined => (Card::Declined, None),
         ScriptedCard::Ideal => (Card::Ideal, None),
         ScriptedCard::Bancontact => (Card::Bancontact, None),
+        ScriptedCard::WechatPay => (Card::WechatPay, None),
+        ScriptedCard::SepaDebit => (Card::SepaDebit, None),
+        ScriptedCard::Multibanco => (Card::Multibanco, None),
         ScriptedCard::ThreeDSecure => (Card::ThreeDSecure, Some(true)),
         ScriptedCard::ThreeDSecureRefused => (Card::ThreeDSecure, Some(false)),
     };
@@ -129,6 +137,7 @@ fn scripted_buyer(
     let (status, next) = match payment.status {
         Status::Succeeded => ("paid", true),
         Status::RequiresCapture => ("authorised", true),
+        _ if payment.is_delayed() => ("processing", true),
         _ => ("declined", false),
     };
     let session = store.sessions.get(id).filter(|_| next);
@@ -163,14 +172,14 @@ fn click(context: &Context<'_>, store: &mut Store, faults: &mut Faults, id: &str
         },
     };
     match result {
-        Ok(Payment {
-            status: Status::Succeeded | Status::RequiresCapture,
-            session,
-            ..
-        }) => match store.sessions.get(&session) {
-            Some(session) => Answer::redirect(session.success_page()),
-            None => refuse(store, id, Refusal::Unknown),
-        },
+        Ok(payment)
+            if payment.is_delayed() || matches!(payment.status, Status::Succeeded | Status::RequiresCapture) =>
+        {
+            match store.sessions.get(&payment.session) {
+                Some(session) => Answer::redirect(session.success_page()),
+                None => refuse(store, id, Refusal::Unknown),
+            }
+        }
         Ok(_) => show(store, id),
         Err(refusal) => refuse(store, id, refusal),
     }

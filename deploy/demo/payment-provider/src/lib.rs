@@ -11,15 +11,22 @@
 //! # Where it differs from Stripe
 //!
 //! - Parameters that a ticket shop does not need are refused as unknown.
-//! - The payment methods are card, iDEAL and Bancontact. Sessions that cost nothing are refused.
+//! - The payment methods are card, iDEAL, Bancontact, WeChat Pay, SEPA Direct Debit and Multibanco. Every debit succeeds
+//!   after five days, and nobody pays a Multibanco voucher, which expires after seven.
+//! - Sessions that cost nothing are refused. The minimum is that of the session's currency, or 50 of its smallest unit;
+//!   Stripe converts the amount to the currency of the account first.
+//! - Managed Payments only refuses sessions: no product has a tax code.
+//! - A session with `ui_mode=custom` has no form for a browser. `POST /demo/pay` pays it by its client secret.
+//! - E-mail addresses must be ASCII. Stripe does not document which ones it refuses.
 //! - A capture of a part of the authorised amount releases the rest without a refund object.
 //! - A charge costs 1.5 % (rounded half up) plus 25 minor units with every method, a chargeback 2000 minor units, a
 //!   refund nothing. No fee is returned.
 //! - Funds are available immediately, in the payment's currency. There are no payouts and no currency conversion.
 //! - A charge gets its balance transaction with the capture, unless [`Fault::FeeLate`] delays it. At Stripe, a delay is
 //!   normal with the default capture method `automatic_async`. The fault delays that of a manual capture, too.
-//! - There are only these events: `checkout.session.completed` and `.expired`,
-//!   `payment_intent.amount_capturable_updated`, `.requires_action`, `.payment_failed`, `.succeeded` and `.canceled`,
+//! - There are only these events: `checkout.session.completed`, `.expired`, `.async_payment_succeeded` and
+//!   `.async_payment_failed`, `payment_intent.amount_capturable_updated`, `.requires_action`, `.processing`,
+//!   `.payment_failed`, `.succeeded` and `.canceled`,
 //!   `refund.created`, `.updated` and `.failed`, `charge.updated` after a late fee, and those of `charge.dispute`.
 //!
 //! # Limits

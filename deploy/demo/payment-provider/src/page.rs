@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use crate::Answer;
 use crate::buyer::Refusal;
 use crate::payments::{Payment, Status};
-use crate::sessions::{Method, Session};
+use crate::sessions::{Method, Session, has_three_decimals};
 
 const STYLE: &str = "
 :root { color-scheme: light dark; }
@@ -60,6 +60,9 @@ pub(crate) fn checkout(session: &Session, payment: Option<&Payment>) -> Answer {
             ],
             Method::Ideal => vec![("ideal", "Pay by iDEAL".to_owned())],
             Method::Bancontact => vec![("bancontact", "Pay by Bancontact".to_owned())],
+            Method::WechatPay => vec![("wechat_pay", "Pay by WeChat Pay".to_owned())],
+            Method::SepaDebit => vec![("sepa_debit", "Pay by SEPA Direct Debit, in five days".to_owned())],
+            Method::Multibanco => vec![("multibanco", "Get a Multibanco voucher, and never pay it".to_owned())],
         })
         .collect();
     body.push_str(&form(&buttons));
@@ -115,6 +118,9 @@ fn money(amount: u64, currency: &str) -> String {
     let name = currency.to_uppercase();
     if WHOLE.contains(&currency) {
         return format!("{amount} {name}");
+    }
+    if has_three_decimals(currency) {
+        return format!("{}.{:03} {name}", amount / 1000, amount % 1000);
     }
     format!("{}.{:02} {name}", amount / 100, amount % 100)
 }

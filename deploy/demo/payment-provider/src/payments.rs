@@ -14,9 +14,9 @@ use crate::error::ApiError;
 use crate::faults::Faults;
 use crate::parameters::Parameters;
 use crate::provider::Context;
-use crate::sessions::{Capture, Method};
+use crate::sessions::{self, Capture, Method};
 use crate::store::{Row, Store};
-use crate::{Millis, events, refunds};
+use crate::{Millis, buyer, events, refunds};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Payment {
@@ -43,6 +43,7 @@ pub(crate) struct Payment {
 pub(crate) enum Status {
     RequiresPaymentMethod,
     RequiresAction,
+    Processing,
     RequiresCapture,
     Succeeded,
     Canceled,
@@ -72,6 +73,7 @@ pub(crate) struct Charge {
 pub(crate) enum Decline {
     Card,
     Authentication,
+    VoucherExpired,
 }
 
 /// The depth to which a client expands `latest_charge`.
@@ -118,6 +120,7 @@ impl Status {
         match self {
             Self::RequiresPaymentMethod => "requires_payment_method",
             Self::RequiresAction => "requires_action",
+            Self::Processing => "processing",
             Self::RequiresCapture => "requires_capture",
             Self::Succeeded => "succeeded",
             Self::Canceled => "canceled",
@@ -130,6 +133,7 @@ impl Decline {
         match self {
             Self::Card => "card_declined",
             Self::Authentication => "payment_intent_authentication_failure",
+            Self::VoucherExpired => "payment_intent_payment_attempt_expired",
         }
     }
 
@@ -137,6 +141,7 @@ impl Decline {
     pub(crate) fn message(self) -> &'static str {
         match self {
             Self::Card => "Your card was declined.",
+            Self::VoucherExpired => "The voucher has expired.",
             Self::Authentication => {
                 "We are unable to authenticate your payment method. Please choose a different payment method and try \
                  again."
@@ -154,14 +159,21 @@ impl Decline {
 }
 
 impl Payment {
-    /// Expiry of an authorisation that is not captured yet, or the time of a delayed balance transaction.
+    /// Expiry of an authorisation that is not captured yet, the time of a delayed balance transaction, or that of the
+    /// outcome of a delayed method.
     pub(crate) fn due(&self) -> Option<Millis> {
         let charge = self.charge.as_ref()?;
         match self.status {
             Status::RequiresCapture => charge.capture_before,
             Status::Succeeded => charge.transaction_due,
+            Status::Processing | Status::RequiresAction => Some(charge.created + charge.method.delay()?),
             _ => None,
         }
+    }
+
+    /// Whether the buyer has confirmed a delayed method, and its outcome is not known yet.
+    pub(crate) fn is_delayed(&self) -> bool {
+        matches!(self.status, Status::Processing | Status::RequiresAction) && self.due().is_some()
     }
 
     pub(crate) fn is_by_card(&self) -> bool {
@@ -249,10 +261,15 @@ fn record_transaction(now: Millis, store: &mut Store, payment: &mut Payment) {
     }
 }
 
-/// Cancels an expired authorisation, or records a delayed balance transaction: see [`Payment::due`].
+/// Cancels an expired authorisation, ends a delayed payment, or records a delayed balance transaction: see
+/// [`Payment::due`].
 pub(crate) fn on_timer(context: &Context<'_>, store: &mut Store, mut payment: Payment) {
     if payment.status == Status::RequiresCapture {
         void(context, store, payment, "automatic");
+        return;
+    }
+    if payment.is_delayed() {
+        end_delayed(context, store, payment);
         return;
     }
     record_transaction(context.now, store, &mut payment);
@@ -261,6 +278,25 @@ pub(crate) fn on_timer(context: &Context<'_>, store: &mut Store, mut payment: Pa
         events::emit(context, store, "charge.updated", &object);
     }
     store.put(Row::Payment(payment));
+}
+
+/// The money of a debit arrives, or a voucher expires.
+fn end_delayed(context: &Context<'_>, store: &mut Store, mut payment: Payment) {
+    let (payment, event) = if payment.status == Status::Processing {
+        payment.status = Status::Succeeded;
+        payment.received = payment.amount;
+        record_transaction(context.now, store, &mut payment);
+        store.put(Row::Payment(payment.clone()));
+        emit(context, store, "payment_intent.succeeded", &payment);
+        (payment, "checkout.session.async_payment_succeeded")
+    } else {
+        let payment = buyer::decline(context, store, payment, Decline::VoucherExpired);
+        (payment, "checkout.session.async_payment_failed")
+    };
+    if let Some(session) = store.sessions.get(&payment.session) {
+        let object = sessions::render(context, store, session);
+        events::emit(context, store, event, &object);
+    }
 }
 
 /// `POST /v1/payment_intents/:id/cancel`.
@@ -281,7 +317,7 @@ pub(crate) fn cancel(
         }
         // https://docs.stripe.com/api/payment_intents/cancel: before the status `requires_capture`, only the expiry of
         // the session cancels the payment.
-        Status::RequiresPaymentMethod | Status::RequiresAction => {
+        Status::RequiresPaymentMethod | Status::RequiresAction | Status::Processing => {
             "You cannot cancel a PaymentIntent created by Checkout unless its status is requires_capture. Expire the \
              Checkout Session instead."
                 .to_owned()
@@ -339,6 +375,11 @@ pub(crate) fn render(store: &Store, payment: &Payment, expansion: ChargeExpansio
         Capture::ManualCards => json!({ "capture_method": "manual", "request_three_d_secure": "automatic" }),
         Capture::Automatic | Capture::ManualSession => json!({ "request_three_d_secure": "automatic" }),
     };
+    let action = if payment.is_delayed() {
+        "multibanco_display_details"
+    } else {
+        "use_stripe_sdk"
+    };
     let is_manual = payment.capture == Capture::ManualSession;
     let is_waiting = payment.status == Status::RequiresCapture;
     let reason = payment.canceled.as_ref().map(|(_, reason)| reason);
@@ -365,7 +406,7 @@ pub(crate) fn render(store: &Store, payment: &Payment, expansion: ChargeExpansio
         "latest_charge": charge.map(|charge| expansion.render(store, payment, charge)),
         "livemode": false,
         "metadata": payment.metadata,
-        "next_action": (payment.status == Status::RequiresAction).then(|| json!({ "type": "use_stripe_sdk" })),
+        "next_action": (payment.status == Status::RequiresAction).then(|| json!({ "type": action })),
         "on_behalf_of": null,
         "payment_method": charge.map(|charge| charge.id.replacen("ch_", "pm_", 1)),
         "payment_method_options": { "card": card },
@@ -387,9 +428,14 @@ pub(crate) fn render(store: &Store, payment: &Payment, expansion: ChargeExpansio
 /// The charge as an object: <https://docs.stripe.com/api/charges/object>.
 pub(crate) fn render_charge(store: &Store, payment: &Payment, charge: &Charge) -> Value {
     let refunded = refunds::refunded(store, payment);
+    let status = match charge.failure {
+        Some(_) => "failed",
+        None if payment.is_delayed() => "pending",
+        None => "succeeded",
+    };
     let mut details = match charge.method {
         Method::Card => json!({ "brand": "visa", "funding": "credit", "last4": "4242", "network": "visa" }),
-        Method::Ideal | Method::Bancontact => json!({}),
+        _ => json!({}),
     };
     if let Some(at) = charge.capture_before {
         details["capture_before"] = (at / 1000).into();
@@ -414,11 +460,11 @@ pub(crate) fn render_charge(store: &Store, payment: &Payment, charge: &Charge) -
         "failure_message": charge.failure.map(Decline::message),
         "livemode": false,
         "metadata": payment.metadata,
-        "paid": charge.failure.is_none(),
+        "paid": status == "succeeded",
         "payment_intent": payment.id,
         "payment_method": charge.id.replacen("ch_", "pm_", 1),
         "payment_method_details": { "type": charge.method, charge.method.name(): details },
         "refunded": payment.received > 0 && refunded == payment.received,
-        "status": if charge.failure.is_none() { "succeeded" } else { "failed" },
+        "status": status,
     })
 }

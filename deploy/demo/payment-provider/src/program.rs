@@ -66,6 +66,14 @@ struct Arguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 7 * 24 * 60 * 60)]
     authorisation_lifetime: u32,
 
+    /// Refuse sessions that do not switch off Managed Payments, as some new accounts of Stripe do
+    #[arg(long)]
+    managed_payments: bool,
+
+    /// Also offer SEPA Direct Debit and Multibanco in sessions that neither list methods nor exclude these
+    #[arg(long)]
+    delayed_methods: bool,
+
     /// Base URL of hosted payment pages [default: the address that the program listens on]
     #[arg(long, value_name = "URL", default_value = "", hide_default_value = true)]
     public_url: String,
@@ -132,6 +140,8 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     let mut settings = Settings::new(arguments.secret_key);
     settings.url = arguments.public_url.trim_end_matches('/').to_owned();
     settings.seed = arguments.seed;
+    settings.managed_payments = arguments.managed_payments;
+    settings.delayed_methods = arguments.delayed_methods;
     settings.webhooks = arguments.webhook;
     for endpoint in &mut settings.webhooks {
         endpoint.events.clone_from(&arguments.events);

@@ -52,6 +52,8 @@ pub(crate) struct Context<'a> {
     pub(crate) request_id: Option<&'a str>,
     pub(crate) idempotency_key: Option<&'a str>,
     pub(crate) authorisation_lifetime: Millis,
+    pub(crate) managed_payments: bool,
+    pub(crate) delayed_methods: bool,
 }
 
 /// An authenticated request of the API.
@@ -343,6 +345,8 @@ fn context<'a>(settings: &'a Settings, now: Millis, call: Option<&'a Call>) -> C
         request_id: call.map(|call| call.request_id.as_str()),
         idempotency_key: call.and_then(|call| Some(call.key.as_ref()?.0.as_str())),
         authorisation_lifetime: settings.authorisation_lifetime,
+        managed_payments: settings.managed_payments,
+        delayed_methods: settings.delayed_methods,
     }
 }
 

@@ -1,17 +1,19 @@
 //! Checkout Sessions: <https://docs.stripe.com/api/checkout/sessions>. A session is an offer to pay; the payment itself
 //! exists once the buyer has confirmed on the hosted page.
 //!
-//! Left out: subscriptions, stored prices (`price_data` says what things cost), taxes, discounts, shipping, payment
-//! pages that are embedded into pages of the shop.
+//! Left out: subscriptions, stored prices (`price_data` says what things cost), taxes, discounts, shipping, and
+//! `ui_mode=embedded`.
 
 mod create;
+mod methods;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-pub(crate) use self::create::create;
+pub(crate) use self::create::{create, has_three_decimals};
+pub(crate) use self::methods::Method;
 use crate::error::ApiError;
 use crate::parameters::Parameters;
 use crate::payments::ChargeExpansion;
@@ -30,7 +32,13 @@ pub(crate) struct Session {
     pub(crate) lines: Vec<Line>,
     pub(crate) methods: Vec<Method>,
     pub(crate) capture: Capture,
+    /// With `is_custom`: the `return_url`.
     pub(crate) success_url: String,
+    /// Whether the buyer pays in a form on the shop's own page.
+    #[serde(default)]
+    is_custom: bool,
+    #[serde(default)]
+    locale: Option<String>,
     pub(crate) cancel_url: Option<String>,
     client_reference_id: Option<String>,
     customer_email: Option<String>,
@@ -58,15 +66,6 @@ pub(crate) struct Line {
     pub(crate) unit_amount: u64,
 }
 
-/// Payment methods. Only cards can be authorised first and captured later.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Method {
-    Card,
-    Ideal,
-    Bancontact,
-}
-
 /// Selects the payments that wait for a capture through the API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -84,18 +83,6 @@ impl Status {
             Self::Open => "open",
             Self::Complete => "complete",
             Self::Expired => "expired",
-        }
-    }
-}
-
-impl Method {
-    pub(crate) const ALL: [Self; 3] = [Self::Card, Self::Ideal, Self::Bancontact];
-
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Card => "card",
-            Self::Ideal => "ideal",
-            Self::Bancontact => "bancontact",
         }
     }
 }
@@ -237,7 +224,7 @@ pub(crate) fn render(context: &Context<'_>, store: &Store, session: &Session) ->
         "billing_address_collection": null,
         "cancel_url": session.cancel_url,
         "client_reference_id": session.client_reference_id,
-        "client_secret": null,
+        "client_secret": (is_open && session.is_custom).then(|| format!("{}_secret_made_up", session.id)),
         "consent": null,
         "consent_collection": null,
         "created": session.created / 1000,
@@ -252,7 +239,7 @@ pub(crate) fn render(context: &Context<'_>, store: &Store, session: &Session) ->
         "invoice": null,
         "invoice_creation": { "enabled": false },
         "livemode": false,
-        "locale": null,
+        "locale": session.locale,
         "metadata": session.metadata,
         "mode": "payment",
         "payment_intent": session.payment,
@@ -270,10 +257,10 @@ pub(crate) fn render(context: &Context<'_>, store: &Store, session: &Session) ->
         "status": session.status,
         "submit_type": null,
         "subscription": null,
-        "success_url": session.success_url,
+        "success_url": (!session.is_custom).then_some(&session.success_url),
         "total_details": { "amount_discount": 0, "amount_shipping": 0, "amount_tax": 0 },
-        "ui_mode": "hosted",
-        "url": is_open.then(|| format!("{}/c/pay/{}", context.url, session.id)),
+        "ui_mode": if session.is_custom { "custom" } else { "hosted" },
+        "url": (is_open && !session.is_custom).then(|| format!("{}/c/pay/{}", context.url, session.id)),
     })
 }
 

@@ -25,6 +25,10 @@ pub struct Settings {
     pub key_lifetime: Millis,
     /// Delay before the first retry of a webhook, in milliseconds. It doubles with each retry.
     pub webhook_retry: Millis,
+    /// Whether Managed Payments is on for all sessions that do not decline it, as in some new accounts of Stripe.
+    pub managed_payments: bool,
+    /// Whether the dashboard has switched on the methods whose money arrives days later.
+    pub delayed_methods: bool,
 }
 
 /// A receiver of webhooks.
@@ -52,6 +56,8 @@ impl Settings {
             authorisation_lifetime: 7 * DAY,
             key_lifetime: DAY,
             webhook_retry: 1000,
+            managed_payments: false,
+            delayed_methods: false,
         }
     }
 

@@ -316,3 +316,65 @@ tests:
       - eval_time: 25m
         alertname: OrdersStuck
         exp_alerts: []
+
+  - name: a small museum loses its only two buyers, and a large account all buyers of one currency
+    interval: 1m
+    input_series:
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="small",call="create",outcome="ok"}'
+        values: "0x90"
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="small",call="create",outcome="refused"}'
+        values: "0x35 1x5 2x48"
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="large",call="create",outcome="ok"}'
+        values: "0+8x45 368+8x44"
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="large",call="create",outcome="wrong_setting"}'
+        values: "0+2x45 90x44"
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: PaymentsRefused
+        exp_alerts:
+          - exp_labels:
+              job: "rotunda-router"
+              provider: "large"
+              severity: "critical"
+            exp_annotations:
+              description: "It has refused 20% of the new payments of rotunda-router in the last half hour. These buyers cannot pay."
+              runbook_url: "deploy/runbooks/PaymentsRefused.md"
+              summary: "Payment provider large refuses new payments"
+      - eval_time: 45m
+        alertname: PaymentsRefused
+        exp_alerts:
+          - exp_labels:
+              job: "rotunda-router"
+              provider: "large"
+              severity: "critical"
+            exp_annotations:
+              description: "It has refused 20% of the new payments of rotunda-router in the last half hour. These buyers cannot pay."
+              runbook_url: "deploy/runbooks/PaymentsRefused.md"
+              summary: "Payment provider large refuses new payments"
+          - exp_labels:
+              job: "rotunda-router"
+              provider: "small"
+              severity: "critical"
+            exp_annotations:
+              description: "It has refused 100% of the new payments of rotunda-router in the last half hour. These buyers cannot pay."
+              runbook_url: "deploy/runbooks/PaymentsRefused.md"
+              summary: "Payment provider small refuses new payments"
+      - eval_time: 80m
+        alertname: PaymentsRefused
+        exp_alerts: []
+
+  - name: rare refusals, small amounts and refused refunds do not stop the sales
+    interval: 1m
+    input_series:
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="large",call="create",outcome="ok"}'
+        values: "0+50x60"
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="large",call="create",outcome="refused"}'
+        values: "0+1x60"
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="large",call="create",outcome="unpayable"}'
+        values: "0+50x60"
+      - series: 'rotunda_payment_calls_total{job="rotunda-router",instance="r1",provider="large",call="refund",outcome="refused"}'
+        values: "0+50x60"
+    alert_rule_test:
+      - eval_time: 45m
+        alertname: PaymentsRefused
+        exp_alerts: []

@@ -267,10 +267,10 @@ codes! {
         "Show the present price, `total`, to the buyer, and send the request again with it and a new key.";
     PaymentRefused "payment_refused" 409 Conflict false "No payment"
         "The payment provider refused to create the payment, or the payment has ended."
-        "Begin another payment.";
+        "Begin another payment, unless the error has a `reason`: then the provider would refuse that one too.";
     NoPaymentProvider "no_payment_provider" 409 Conflict false "No payment provider"
-        "The router that received the request cannot take online payments."
-        "The operator adds a `[[payment_provider]]` to the settings of the routers.";
+        "The router that received the request cannot take online payments, or not for all museums of the order."
+        "The operator adds a `[[payment_provider]]` to the settings of the routers, or the museums to its `venues`.";
     ProviderUnavailable "provider_unavailable" 503 Error true "The payment provider does not answer"
         "The payment provider failed, did not answer in time, or is busy. The order and its places are safe."
         "Send the request again after `Retry-After`, with the same Idempotency-Key.";

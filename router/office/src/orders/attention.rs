@@ -2,6 +2,7 @@
 //! that make no progress.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use axum::response::Response;
 use futures::{FutureExt, StreamExt, stream};
@@ -17,6 +18,7 @@ use rotunda_protocol::version::ORDERS;
 use rotunda_sales::orders::{apply, find, respond};
 use rotunda_sales::views::Money;
 use serde::Serialize;
+use tokio::time::{Instant, timeout_at};
 use utoipa::ToSchema;
 
 /// Number of orders that are read at the same time.
@@ -26,6 +28,9 @@ const CONCURRENT: usize = 16;
 const AHEAD: i64 = 36 * 60 * 60 * 1_000;
 /// Maximum number of orders that one request looks at.
 const MAX_ORDERS: usize = 4_096;
+/// Time limit for asking providers whether orders that seem stuck only wait for money. The list is needed most while a
+/// provider does not answer, so the remaining orders count as stuck.
+const PROVIDER_DEADLINE: Duration = Duration::from_secs(3);
 
 /// Orders that need a person.
 #[derive(Debug, Serialize, ToSchema)]
@@ -118,8 +123,15 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
     });
     let read: Vec<_> = stream::iter(reads).buffered(CONCURRENT).collect().await;
     let mut found = Vec::new();
+    let asks_until = Instant::now() + PROVIDER_DEADLINE;
     for answered in read {
         if let Answer::Order(order) = answered?.answer {
+            if matches!(order.order.attention()[..], [Attention::Stuck(_)])
+                && Instant::now() < asks_until
+                && timeout_at(asks_until, call.state.worker.waits_for_money(&order)).await == Ok(true)
+            {
+                continue;
+            }
             let venue = map
                 .venue_no(order.id.venue)
                 .map_or_else(String::new, |venue| venue.slug.clone());

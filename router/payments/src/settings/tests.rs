@@ -16,16 +16,9 @@ fn file(text: &str) -> tempfile::NamedTempFile {
 
 fn setting(key: &Path) -> ProviderSetting {
     ProviderSetting {
-        name: "stripe".to_owned(),
-        kind: ProviderKind::Stripe,
         secret_key_file: Some(key.to_owned()),
-        secret_key_env: None,
-        webhook_secret_file: None,
-        webhook_secret_env: None,
         api_url: Some("http://127.0.0.1:1".to_owned()),
-        requests_per_second: 25,
-        account_requests_per_second: None,
-        methods: Vec::new(),
+        ..ProviderSetting::named("stripe")
     }
 }
 
@@ -101,6 +94,18 @@ fn errors_name_the_setting_and_the_remedy() {
             "[0].methods",
             "\"card\"",
         ),
+        (error(|s| s.methods = vec!["idael".to_owned()]), "[0].methods", "ideal"),
+        (
+            error(|s| s.methods = vec!["sepa_debit".to_owned()]),
+            "[0].methods",
+            "days later",
+        ),
+        (
+            error(|s| s.networks = vec!["Meridian".to_owned()]),
+            "[0].networks",
+            "catalogue",
+        ),
+        (error(|s| s.venues = vec![String::new()]), "[0].venues", "catalogue"),
         (
             error(|s| s.api_url = Some("127.0.0.1:1".to_owned())),
             "[0].api_url",
@@ -164,6 +169,23 @@ fn two_providers_with_one_name_are_refused() {
     let errors = check(&settings);
     assert_eq!(errors.len(), 1);
     assert_eq!(errors[0].1.key(errors[0].0), "payment_provider[1].name");
+}
+
+#[test]
+fn a_test_key_beside_a_live_key_is_refused() {
+    let (test, live) = (file(KEY), file("rk_live_51Abc"));
+    let named = |name: &str, key: &Path| ProviderSetting {
+        secret_key_file: Some(key.to_owned()),
+        ..ProviderSetting::named(name)
+    };
+    for same in [&test, &live] {
+        assert!(check(&[named("a", same.path()), named("b", same.path())]).is_empty());
+    }
+    let errors = check(&[named("a", test.path()), named("b", live.path())]);
+    let [(0, error)] = &errors[..] else {
+        panic!("{errors:?}")
+    };
+    assert!(error.problem().contains("`b` has a live key"), "{error}");
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Amounts as Stripe counts them, which is not always as ISO 4217 does: <https://docs.stripe.com/currencies>.
 
+use rotunda_booking::money::Payable;
+
 use crate::error::ProviderError;
 use crate::money::{Currency, Money};
 
@@ -7,7 +9,7 @@ use crate::money::{Currency, Money};
 const WHOLE: [&str; 15] = [
     "BIF", "CLP", "DJF", "GNF", "JPY", "KMF", "KRW", "MGA", "PYG", "RWF", "VND", "VUV", "XAF", "XOF", "XPF",
 ];
-/// Currencies that Stripe counts in thousandths. The last digit of such an amount must be zero.
+/// Currencies that Stripe counts in thousandths.
 const THOUSANDTHS: [&str; 5] = ["BHD", "JOD", "KWD", "OMR", "TND"];
 
 /// Digits of the smallest unit at Stripe. ISK and UGX have none in ISO 4217, but two here.
@@ -24,7 +26,8 @@ fn digits(currency: Currency) -> u8 {
 /// An amount as Stripe counts it.
 ///
 /// # Errors
-/// If Stripe cannot take exactly this amount. Nothing is rounded.
+/// If Stripe cannot take exactly this amount. Nothing is rounded. The minimum is left to Stripe: it depends on the
+/// currency in which the account is paid out, and on the method.
 pub(super) fn to_stripe(money: Money) -> Result<i64, ProviderError> {
     let refused = |why: &str| ProviderError::Refused {
         reason: format!("Stripe cannot take {money}: {why}"),
@@ -40,10 +43,14 @@ pub(super) fn to_stripe(money: Money) -> Result<i64, ProviderError> {
         (money.amount % unit == 0).then_some(money.amount / unit)
     };
     let amount = amount.ok_or_else(|| refused("it has no coin that small, or the amount is too large"))?;
-    if theirs == 3 && amount % 10 != 0 {
-        return Err(refused(
-            "the last digit must be zero in this currency; correct the prices",
-        ));
+    let step = Money {
+        amount: Payable::of(money.currency.code()).step,
+        ..money
+    };
+    if money.amount % step.amount != 0 {
+        return Err(refused(&format!(
+            "it takes only multiples of {step}; correct the prices"
+        )));
     }
     Ok(amount)
 }

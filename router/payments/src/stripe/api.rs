@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
-use http::{Method, Request};
+use http::{Method, Request, Response};
 use serde::de::DeserializeOwned;
 
 use super::form::Form;
@@ -67,7 +67,7 @@ impl Api {
             query => format!("{path}?{query}"),
         };
         let request = Request::builder().method(Method::GET);
-        parse(&self.send(endpoint, &path, request, Bytes::new()).await?)
+        read(endpoint, &self.send(endpoint, &path, request, Bytes::new()).await?)
     }
 
     /// Sends a request that changes something. Stripe carries it out once for each idempotency key.
@@ -78,22 +78,32 @@ impl Api {
         form: Form,
         key: &IdempotencyKey,
     ) -> Result<T, ProviderError> {
+        read(endpoint, &self.send_form(endpoint, path, form, key).await?)
+    }
+
+    /// Like [`Api::post`], but returns the response, whatever its status.
+    pub(super) async fn send_form(
+        &self,
+        endpoint: Endpoint,
+        path: &str,
+        form: Form,
+        key: &IdempotencyKey,
+    ) -> Result<Response<Bytes>, ProviderError> {
         let request = Request::builder()
             .method(Method::POST)
             .header("idempotency-key", key.as_str())
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
         let body = Bytes::from(form.as_str().to_owned());
-        parse(&self.send(endpoint, path, request, body).await?)
+        self.send(endpoint, path, request, body).await
     }
 
-    /// Returns the body of a success.
     async fn send(
         &self,
         endpoint: Endpoint,
         path: &str,
         request: http::request::Builder,
         body: Bytes,
-    ) -> Result<Bytes, ProviderError> {
+    ) -> Result<Response<Bytes>, ProviderError> {
         let invalid = |what: &str| ProviderError::WrongSetting {
             reason: format!("no request can be made with this {what}; correct the settings of the payment provider"),
         };
@@ -107,25 +117,24 @@ impl Api {
             .body(body)
             .map_err(|_| invalid("URL"))?;
         self.pace.turn(endpoint).await?;
-        let response = self
-            .transport
+        self.transport
             .send(request)
             .await
             .map_err(|error| ProviderError::Repeat {
                 reason: format!("no answer from Stripe: {error}"),
                 pause: None,
-            })?;
-        if response.status().is_success() {
-            return Ok(response.into_body());
-        }
-        Err(failure::of(endpoint, &response))
+            })
     }
 }
 
-fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, ProviderError> {
+/// The object of a success, or the error of any other response.
+pub(super) fn read<T: DeserializeOwned>(endpoint: Endpoint, response: &Response<Bytes>) -> Result<T, ProviderError> {
+    if !response.status().is_success() {
+        return Err(failure::of(endpoint, response));
+    }
     // The error text contains no personal data: only fields that this client knows are read, and none of them is
     // personal.
-    serde_json::from_slice(body)
+    serde_json::from_slice(response.body())
         .map_err(|error| ProviderError::unreadable(format!("Stripe's answer is not what its API documents: {error}")))
 }
 

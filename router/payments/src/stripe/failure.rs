@@ -54,6 +54,13 @@ struct Details {
     kind: Option<String>,
     code: Option<String>,
     message: Option<String>,
+    param: Option<String>,
+}
+
+/// The parameter that an error response blames; empty if it names none.
+pub(super) fn parameter(response: &Response<Bytes>) -> String {
+    let Failed { error } = serde_json::from_slice(response.body()).unwrap_or_default();
+    error.param.unwrap_or_default()
 }
 
 /// Classifies the response to a request that failed.
@@ -134,7 +141,11 @@ fn describe(endpoint: Endpoint, status: StatusCode, error: &Details, request: Op
         ),
         _ => {
             let code = error.code.as_deref().or(error.kind.as_deref()).unwrap_or("error");
-            let message = error.message.as_deref().unwrap_or("no explanation");
+            let message = match error.param.as_deref() {
+                // Stripe's own message repeats the address.
+                Some("customer_email") => "the buyer's address is not accepted",
+                _ => error.message.as_deref().unwrap_or("no explanation"),
+            };
             format!(
                 "{what}: Stripe answered {status} {}: {}{request}",
                 clean(code),
@@ -144,12 +155,15 @@ fn describe(endpoint: Endpoint, status: StatusCode, error: &Details, request: Op
     }
 }
 
-/// Prepares a text from Stripe for logs: short, on one line, without anything that looks like a key.
+/// Prepares a text from Stripe for logs: short, on one line, without anything that looks like a key or an e-mail
+/// address.
 fn clean(text: &str) -> String {
     let is_key = |word: &str| ["sk_", "rk_", "whsec_"].iter().any(|prefix| word.contains(prefix));
-    let words = text
-        .split_whitespace()
-        .map(|word| if is_key(word) { "(key)" } else { word });
+    let words = text.split_whitespace().map(|word| match word {
+        _ if is_key(word) => "(key)",
+        _ if word.contains('@') => "(address)",
+        _ => word,
+    });
     let line = words.collect::<Vec<_>>().join(" ");
     line.chars().filter(|c| !c.is_control()).take(MAX_MESSAGE).collect()
 }

@@ -4,9 +4,10 @@ use rotunda_booking::orders::Fee;
 use serde::de::DeserializeOwned;
 
 use super::api::Endpoint;
+use super::create::put_metadata;
 use super::form::Form;
 use super::objects::{self, List};
-use super::{Stripe, amount, put_metadata};
+use super::{Stripe, amount};
 use crate::error::ProviderError;
 use crate::instruction::{Instruction, Step};
 use crate::payment::{Attempt, Dispute, DisputeState, NewRefund, Refund, RefundState};

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 
 use super::{API_URL, Stripe, StripeOptions};
 use crate::money::Money;
-use crate::payment::{Attempt, FrontEnd, NewPayment, PaymentId, PaymentRef};
+use crate::payment::{Attempt, FrontEnd, NewPayment, PageDetails, PaymentId, PaymentRef};
 use crate::secret::Secret;
 use crate::transport::{Transport, TransportError};
 
@@ -136,6 +136,7 @@ fn new_payment() -> NewPayment {
         expires_at: NOW.plus_minutes(15),
         return_url: "https://shop.example/paid?code=4f".to_owned(),
         front_end: FrontEnd::Hosted,
+        page: PageDetails::default(),
     }
 }
 

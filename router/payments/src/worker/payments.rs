@@ -19,8 +19,8 @@ use crate::instruction::{Instruction, Step};
 use crate::money::{Currency, Money};
 use crate::mutant::mutant;
 use crate::payment::{
-    Attempt, CreatedPayment, Dispute, DisputeState, FrontEnd, NewPayment, NewRefund, Payment, PaymentId, PaymentRef,
-    PaymentState as ProviderState, Refund, RefundState as ProviderRefundState,
+    Attempt, CreatedPayment, Dispute, DisputeState, FrontEnd, NewPayment, NewRefund, PageDetails, Payment, PaymentId,
+    PaymentRef, PaymentState as ProviderState, Refund, RefundState as ProviderRefundState,
 };
 use crate::provider::Provider;
 use crate::return_code::{PAGE_MINUTES, PLACEHOLDER, ReturnCode};
@@ -139,16 +139,19 @@ impl Worker {
 
     async fn create_at_provider(&self, order: &OrderView, known: &Known<'_>) -> Result<CreatedPayment, ProviderError> {
         let code = ReturnCode::new(order.id, known.record.began_at);
+        // `client_secret` repeats the request for a form, so that one must depend on the replicated log alone.
+        let (front_end, page) = match known.record.own_form {
+            true => (FrontEnd::Own, PageDetails::default()),
+            false => (FrontEnd::Hosted, self.cluster.page_details(order).await),
+        };
         let payment = NewPayment {
             id: known.id.clone(),
             amount: known.amount,
             description: format!("Order {}", order.reference),
             expires_at: pay_until(known.record),
             return_url: known.record.return_url.replace(PLACEHOLDER, &code.to_string()),
-            front_end: match known.record.own_form {
-                true => FrontEnd::Own,
-                false => FrontEnd::Hosted,
-            },
+            front_end,
+            page,
         };
         known.provider.create(&payment, self.attempt(known.record)).await
     }
@@ -180,6 +183,12 @@ impl Worker {
             Ok(found) => self.reports_of(order, index, &known, &found),
             Err(error) => later(order, &error),
         }
+    }
+
+    /// The state of a payment at its provider; `None` if it cannot be read now.
+    pub(super) async fn state_at_provider(&self, order: &OrderView, index: u16) -> Option<ProviderState> {
+        let known = self.payment(order, index).ok()?;
+        Some(known.provider.read(&known.at_provider()?).await.ok()?.state)
     }
 
     pub(super) async fn capture_payment(&self, order: &OrderView, index: u16) -> Progress {
@@ -303,7 +312,9 @@ impl Worker {
                 fees: found.fees.clone(),
             });
         }
-        if reports.is_empty() {
+        if found.state == ProviderState::Processing && stored.state == PaymentState::Open {
+            Progress::Processing(index, reports)
+        } else if reports.is_empty() {
             Progress::Nothing
         } else {
             Progress::Reports(reports)

@@ -9,6 +9,7 @@ use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::Timestamp;
 
 use super::payments::read_order_number;
+use super::processing::is_waiting;
 use super::{ClusterError, Reads, Worker, unexpected};
 use crate::error::WebhookError;
 
@@ -117,14 +118,16 @@ impl Worker {
                 let unanswered =
                     || format!("order {reference}: each attempt ends with an error of its provider or museum");
                 let problem = driven.problems.into_iter().next();
-                Ok(match problem.or_else(|| (!record.is_waiting()).then(unanswered)) {
-                    Some(problem) => Attempted::LeftOver(LeftOver {
-                        order: reference,
-                        stuck_since,
-                        problem,
-                    }),
-                    None => Attempted::Finished(Some(reference)),
-                })
+                Ok(
+                    match problem.or_else(|| (!is_waiting(&record, &driven.processing)).then(unanswered)) {
+                        Some(problem) => Attempted::LeftOver(LeftOver {
+                            order: reference,
+                            stuck_since,
+                            problem,
+                        }),
+                        None => Attempted::Finished(Some(reference)),
+                    },
+                )
             }
             Outcome::Leg(leg) => self.look_after_leg(&leg).await.map(|()| Attempted::Finished(None)),
             Outcome::NothingDue => Ok(Attempted::Finished(None)),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use http::HeaderMap;
 use metrics::{counter, histogram};
+use rotunda_booking::money::Payable;
 use rotunda_metrics::router as names;
 use rotunda_payments::payment::{
     Attempt, CreatedPayment, NewPayment, NewRefund, Payment, PaymentId, PaymentRef, Refund,
@@ -22,6 +23,12 @@ pub(super) struct MeasuredProvider<P> {
 
 impl<P: Provider> MeasuredProvider<P> {
     pub(super) fn new(name: &str, provider: P) -> Self {
+        // Prometheus sees no increase in the first value of a series, so the alert would miss the first refusals.
+        for outcome in ["ok", "refused", "wrong_setting"] {
+            let name = name.to_owned();
+            counter!(names::PAYMENT_CALLS.name, "provider" => name, "call" => "create", "outcome" => outcome)
+                .increment(0);
+        }
         Self {
             name: name.into(),
             provider,
@@ -29,6 +36,16 @@ impl<P: Provider> MeasuredProvider<P> {
     }
 
     fn measure<'a, T: 'a>(&'a self, call: &'static str, answer: Answer<'a, T>) -> Answer<'a, T> {
+        self.measure_as(call, "refused", answer)
+    }
+
+    /// `refused` is the outcome of a refusal.
+    fn measure_as<'a, T: 'a>(
+        &'a self,
+        call: &'static str,
+        refused: &'static str,
+        answer: Answer<'a, T>,
+    ) -> Answer<'a, T> {
         Box::pin(async move {
             let begun = Instant::now();
             let answer = answer.await;
@@ -37,7 +54,7 @@ impl<P: Provider> MeasuredProvider<P> {
                 Err(ProviderError::Repeat { .. }) => "unavailable",
                 Err(ProviderError::WrongSetting { .. }) => "wrong_setting",
                 Err(ProviderError::ReadFirst { .. } | ProviderError::NewRound { .. }) => "failed",
-                Err(ProviderError::Refused { .. } | ProviderError::WrongAmount { .. }) => "refused",
+                Err(ProviderError::Refused { .. } | ProviderError::WrongAmount { .. }) => refused,
             };
             let name = || Arc::clone(&self.name);
             counter!(names::PAYMENT_CALLS.name, "provider" => name(), "call" => call, "outcome" => outcome)
@@ -50,7 +67,10 @@ impl<P: Provider> MeasuredProvider<P> {
 
 impl<P: Provider> Provider for MeasuredProvider<P> {
     fn create<'a>(&'a self, payment: &'a NewPayment, attempt: Attempt) -> Answer<'a, CreatedPayment> {
-        self.measure("create", self.provider.create(payment, attempt))
+        // A buyer can cause the refusal of an amount, so it must raise no alert.
+        let is_payable = Payable::of(payment.amount.currency.code()).is_payable_online(payment.amount.amount);
+        let refused = if is_payable { "refused" } else { "unpayable" };
+        self.measure_as("create", refused, self.provider.create(payment, attempt))
     }
 
     fn read<'a>(&'a self, payment: &'a PaymentRef) -> Answer<'a, Payment> {

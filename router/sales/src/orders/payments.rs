@@ -5,7 +5,8 @@ use axum::response::Response;
 use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::Command;
-use rotunda_booking::orders::{NewPayment, OrderStatus, PaymentState, Report};
+use rotunda_booking::money::Payable;
+use rotunda_booking::orders::{NewPayment, OrderId, OrderStatus, PaymentState, Report};
 use rotunda_booking::outcome::Outcome;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json, no_store, unavailable};
@@ -13,6 +14,7 @@ use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::limits::rate_limit::spend_on_payment;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::WebhookError;
+use rotunda_payments::binding::{self, Binding};
 use rotunda_payments::return_code::{self, PLACEHOLDER};
 use rotunda_payments::worker::{Reads, WebhookProblem};
 use serde::{Deserialize, Serialize};
@@ -20,7 +22,8 @@ use utoipa::ToSchema;
 
 use super::counter::pay_at_counter;
 use super::debits::{enter_gift_card, finish_debits, remove_blocked_cards};
-use super::{apply, cluster_problem, find, find_id, read, report, respond, respond_later};
+use super::view::Order;
+use super::{apply, cluster_problem, find, find_id, now, read, read_bookings, report, respond, respond_later};
 use crate::bookings::payment::Payment;
 
 /// Maximum length of a return address, in bytes.
@@ -33,7 +36,8 @@ const MAX_GIFT_CARDS: usize = 10;
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PaymentRequest {
-    /// Name of the payment provider in the router's settings. Default: the only one.
+    /// Name of the payment provider in the router's settings. It must serve all museums of the order. Default: the first
+    /// one that does.
     #[schema(example = "stripe")]
     provider: Option<String>,
     /// Where the buyer's browser goes after the payment, whether paid or not. It must not contain the order's id,
@@ -81,6 +85,9 @@ pub(crate) struct BegunPayment<'a> {
 ///
 /// Send the buyer's browser to `redirect_url`, and confirm the order when it comes back. If a payment fails or the
 /// buyer changes their mind, begin another one: only one payment pays, and money from others is returned.
+///
+/// If 409 `payment_refused` has a `reason`, another payment of this amount would be refused too: `below_minimum`,
+/// `not_a_multiple` (of the smallest amount that the provider takes), or `provider` for any other refusal.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/payments", tag = "orders", request_body = PaymentRequest,
     params(
@@ -97,9 +104,7 @@ pub(crate) async fn begin(
     let key = Key::required(&call.headers, &call.caller)?;
     let request: PaymentRequest = body::read(&call.headers, &bytes)?;
     let id = find_id(&call, &order).await?;
-    let provider = provider(&call, request.provider, |detail| {
-        body::invalid_field("/provider", detail)
-    })?;
+    let provider = provider_of_order(&call, id, request.provider).await?;
     // Libraries that build addresses encode the braces.
     let return_url = request.return_url.replace("%7Breturn_code%7D", PLACEHOLDER);
     check_return_url(&return_url, &id.to_string())?;
@@ -161,9 +166,14 @@ pub(crate) async fn begin(
     };
     match payment.state {
         PaymentState::Requested => return Err(provider_unavailable()),
+        PaymentState::Voided if record.provider_id.is_none() => {
+            return Err(refused(payment.amount, &driven.order.currency));
+        }
         PaymentState::Voided => {
-            let detail = "The payment provider refused to create the payment, or it has ended. Begin another one.";
-            return Err(Problem::new(Code::PaymentRefused, detail));
+            return Err(Problem::new(
+                Code::PaymentRefused,
+                "The payment has ended. Begin another one.",
+            ));
         }
         _ => {}
     }
@@ -186,15 +196,80 @@ pub(crate) async fn begin(
     Ok(no_store(json(StatusCode::CREATED, &begun)))
 }
 
-/// The provider that a request names, or the only one. `invalid` makes the error that points at the name in the
-/// request.
+/// The error for a payment that its provider refused to create.
+fn refused(amount: i64, currency: &str) -> Problem {
+    let Payable { minimum, step, .. } = Payable::of(currency);
+    let (reason, detail) = if amount < minimum {
+        let detail =
+            format!("takes no payment below {minimum} minor units of {currency}. Order more, or pay at a counter.");
+        ("below_minimum", detail)
+    } else if amount % step != 0 {
+        let detail = format!("takes only multiples of {step} minor units of {currency}. Pay at a counter.");
+        ("not_a_multiple", detail)
+    } else {
+        let detail = "refused to create the payment, and would refuse another one. The router's log has the cause.";
+        ("provider", detail.to_owned())
+    };
+    Problem::new(Code::PaymentRefused, format!("The payment provider {detail}")).extension("reason", reason.into())
+}
+
+/// The provider that a request names, if it serves all venues of the order; without a name, the first one that does. No
+/// error reveals which providers exist.
+async fn provider_of_order(call: &Call, order: OrderId, wanted: Option<String>) -> Result<String, Problem> {
+    let bindings = call.state.worker.bindings();
+    if bindings.is_empty() {
+        return Err(no_provider());
+    }
+    // Without any binding the venues do not matter, which saves a read.
+    let legs = match bindings.iter().any(Binding::is_bound) {
+        true => read(call, order).await?.order.legs,
+        false => Vec::new(),
+    };
+    let map = call.shard_map()?;
+    let venues = legs.iter().map(|leg| {
+        let venue = map.venue_no(leg.venue)?;
+        Some(binding::Venue {
+            id: &venue.slug,
+            network: venue.network.as_deref(),
+        })
+    });
+    let venues: Option<Vec<_>> = venues.collect();
+    let venues =
+        venues.ok_or_else(|| unavailable("This router does not know a museum yet. Send the request again."))?;
+    let serving = binding::serving(bindings, &venues);
+    match (wanted, serving.first()) {
+        (_, None) => {
+            let venues: Vec<&str> = venues.iter().map(|venue| venue.id).collect();
+            let detail = format!(
+                "No payment provider of this router serves all museums of the order: {}. Add them to `venues` of one \
+                 `[[payment_provider]]`.",
+                venues.join(", ")
+            );
+            if call.state.error_log_limiter.check().is_ok() {
+                tracing::warn!("{detail}");
+            }
+            Err(Problem::new(Code::NoPaymentProvider, detail))
+        }
+        (None, Some(first)) => Ok((*first).to_owned()),
+        (Some(wanted), _) if serving.contains(&wanted.as_str()) => Ok(wanted),
+        (Some(_), _) => Err(body::invalid_field(
+            "/provider",
+            "no payment provider with this name serves the order's museums; leave it out to pay at theirs",
+        )),
+    }
+}
+
+fn no_provider() -> Problem {
+    let detail = "This router has no payment provider. Add a `[[payment_provider]]` to its settings.";
+    Problem::new(Code::NoPaymentProvider, detail)
+}
+
+/// The provider that an operator of the cluster names, or the only one. `invalid` makes the error that points at the
+/// name in the request. That error lists all providers.
 pub fn provider(call: &Call, wanted: Option<String>, invalid: fn(String) -> Problem) -> Result<String, Problem> {
     let known: Vec<&str> = call.state.worker.providers().collect();
     match (wanted, known.as_slice()) {
-        (_, []) => Err(Problem::new(
-            Code::NoPaymentProvider,
-            "This router has no payment provider. Add a `[[payment_provider]]` to its settings.",
-        )),
+        (_, []) => Err(no_provider()),
         (Some(wanted), _) if known.contains(&wanted.as_str()) => Ok(wanted),
         (None, [only]) => Ok((*only).to_owned()),
         _ => Err(invalid(format!("name one of: {}", known.join(", ")))),
@@ -229,6 +304,9 @@ fn provider_unavailable() -> Problem {
 /// 200 the response has the tickets. With 202 the payment is still being processed: ask again after `Retry-After`.
 /// Tickets are also issued without this request, as soon as the provider reports the payment. An order that
 /// costs nothing, that gift cards pay, or that is paid at a counter needs it.
+///
+/// If the buyer has paid and the provider still waits for the money, the response or the error has
+/// `"payment_processing": true`. The buyer must then not pay again.
 #[utoipa::path(
     post, path = "/v1/orders/{order}/confirm", tag = "orders", request_body(content = Option<ConfirmOrder>),
     params(("order" = String, Path, description = "Order id")),
@@ -261,12 +339,33 @@ pub(crate) async fn confirm(
         .drive(current, Reads::Now)
         .await
         .map_err(cluster_problem)?;
+    let is_processing = driven.is_payment_processing();
     let order = driven.order;
+    let processing = |code, detail| Err(Problem::new(code, detail).extension("payment_processing", true.into()));
     match order.order.state.status {
+        OrderStatus::Open if is_processing && order.time < order.order.expires_at => processing(
+            Code::PaymentRequired,
+            "The buyer has paid, but the money has not arrived yet. Begin no other payment, and confirm again later.",
+        ),
+        OrderStatus::Open | OrderStatus::Lapsed if is_processing => processing(
+            Code::HoldExpired,
+            "The time to pay is over, and the buyer's money is still on its way. If it arrives within an hour, it still \
+             buys the places, if they are free; otherwise it is returned.",
+        ),
+        OrderStatus::Aborting if is_processing => processing(
+            Code::HoldExpired,
+            "The order has ended, and the buyer's money is still on its way. It is returned when it has arrived.",
+        ),
         OrderStatus::Done if order.order.state.open_exchange().is_some() && !driven.problems.is_empty() => {
             Err(provider_unavailable())
         }
         OrderStatus::Done if order.order.state.is_exchanging() => respond_later(&call, &order).await,
+        OrderStatus::Done if is_processing => {
+            let bookings = read_bookings(&call, &order).await?;
+            let mut body = Order::new(&call, &order, &bookings, now(&call, &order));
+            body.payment_processing = true;
+            Ok(no_store(json(StatusCode::OK, &body)))
+        }
         OrderStatus::Done => respond(&call, StatusCode::OK, &order).await,
         OrderStatus::Pinning | OrderStatus::Capturing | OrderStatus::Committed => respond_later(&call, &order).await,
         OrderStatus::Open | OrderStatus::Lapsed if !driven.problems.is_empty() => Err(provider_unavailable()),

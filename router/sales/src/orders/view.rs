@@ -76,6 +76,9 @@ pub struct Order<'a> {
     /// The payments, in the order in which they were created.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     payments: Vec<Payment<'a>>,
+    /// Only in the response to a confirmation: the buyer has paid for `exchange`, and the money has not arrived yet.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) payment_processing: bool,
     /// An exchange of places that is not finished yet, or that failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     exchange: Option<Exchange<'a>>,
@@ -355,6 +358,7 @@ impl<'a> Order<'a> {
             goods: GoodLine::all(goods, are_goods_cancelled, currency),
             debits: Debits::new(view),
             payments: payments(view),
+            payment_processing: false,
             exchange: shown_exchange(state).map(|index| {
                 let (exchange, record) = (
                     &state.exchanges[usize::from(index)],

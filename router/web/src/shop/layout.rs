@@ -110,7 +110,7 @@ fn policy(visit: &Visit<'_>, venue: Option<&Venue>, style: &str, picture_origins
     let embedders = venue.filter(|venue| visit.is_embedded() && !venue.embed_origins.is_empty());
     let ancestors = embedders.map_or_else(|| "'none'".to_owned(), |venue| venue.embed_origins.join(" "));
     // Chromium applies `form-action` to redirects too.
-    let providers = visit.settings.payment_origin.iter().flat_map(|origin| [" ", origin]);
+    let providers = visit.settings.payment_origins.iter().flat_map(|origin| [" ", origin]);
     let providers: String = providers.filter(|_| !visit.page.is_shared()).collect();
     format!(
         "script-src 'self'; style-src 'self' 'sha256-{style}'; img-src 'self' data:{picture_origins}; \

@@ -30,7 +30,9 @@ use crate::model::{Good, GoodLine, Item, Moment, Order, OrderStatus, Product, Un
 use crate::response::Response;
 
 /// The texts that the field `note` of an order's address may name. A form that was refused leads there.
-const NOTES: [&str; 8] = [
+const NOTES: [&str; 11] = [
+    "note-amount-not-taken",
+    "note-amount-too-small",
     "note-cancel-refused",
     "note-card-blocked",
     "note-changed",
@@ -39,6 +41,7 @@ const NOTES: [&str; 8] = [
     "note-partly-cancelled",
     "note-payment-refused",
     "note-too-late",
+    "note-too-many-payments",
 ];
 
 pub(super) fn address(visit: &Visit<'_>, id: &str) -> String {
@@ -90,21 +93,27 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     {
         match command(visit, "confirm", &json!({})).await {
             Ok(confirmed) => order = confirmed,
-            Err(Failure::Refused(refusal)) if refusal.code == "payment_required" => {}
-            Err(Failure::Refused(_)) => order = read(visit).await?,
+            Err(Failure::Refused(refusal)) => {
+                if refusal.code != "payment_required" {
+                    order = read(visit).await?;
+                }
+                order.payment_processing = refusal.payment_processing;
+            }
             Err(_) => is_payment_unknown = true,
         }
     }
+    let is_processing = order.payment_processing;
     let mut purchase = Purchase::of(visit, order).await?;
     purchase.documents = invoices::for_order_page(visit, &purchase).await;
     goods::look_up_gift_cards(visit, &mut purchase).await;
     Ok(match purchase.order.status {
         OrderStatus::Done if purchase.entries().is_empty() => goods::page(visit, &purchase),
-        OrderStatus::Done => tickets::page(visit, &purchase, is_payment_unknown),
+        OrderStatus::Done => tickets::page(visit, &purchase, is_payment_unknown || is_processing),
         OrderStatus::Cancelled => ended::cancelled(visit, &purchase),
         OrderStatus::Aborting | OrderStatus::Aborted => ended::over(visit, &purchase),
         OrderStatus::Pinning | OrderStatus::Capturing | OrderStatus::Committed => pay::waiting(visit, &purchase),
         _ if is_payment_unknown => pay::waiting(visit, &purchase),
+        _ if is_processing => pay::processing(visit, &purchase),
         OrderStatus::Open if purchase.order.expires_in > 0 => held::page(visit, &purchase, None),
         OrderStatus::Open | OrderStatus::Lapsed => ended::over(visit, &purchase),
     })

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{Capture, Line, Method, Session, Status, render};
+use super::{Capture, Line, Session, Status, methods, render};
 use crate::Millis;
 use crate::error::ApiError;
 use crate::parameters::{Parameters, missing};
@@ -17,10 +17,11 @@ const CAPTURE_METHOD_OF_CARDS: &str = "2025-09-30";
 const SHORTEST: u64 = 30 * 60;
 const LONGEST: u64 = 24 * 60 * 60;
 
-/// The smallest total, in the currency's smallest unit. Stripe's minimum depends on the currency.
-const MINIMUM: u64 = 50;
+/// The languages of the hosted page.
+const LOCALES: &str = "auto bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr hu id it ja ko lt lv ms mt nb nl pl \
+                       pt pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW";
 
-/// The largest total, in the same unit: Stripe accepts eight digits.
+/// The largest total, in the currency's smallest unit: Stripe accepts eight digits.
 const MAXIMUM: u64 = 99_999_999;
 
 /// Maximum number of line items.
@@ -32,10 +33,17 @@ pub(crate) fn create(context: &Context<'_>, store: &mut Store, parameters: &mut 
     if parameters.required("mode")? != "payment" {
         return Err(ApiError::invalid(MODE).param("mode"));
     }
-    // Stripe has renamed this value. Both names mean the hosted page.
-    parameters.choice("ui_mode", &[("hosted", ()), ("hosted_page", ())])?;
+    // Stripe has renamed both values.
+    let modes = [
+        ("hosted", false),
+        ("hosted_page", false),
+        ("custom", true),
+        ("elements", true),
+    ];
+    let is_custom = parameters.choice("ui_mode", &modes)?.unwrap_or_default();
+    check_managed_payments(context, parameters)?;
     let (lines, currency) = lines(parameters)?;
-    let amount = total(&lines)?;
+    let amount = total(&lines, &currency)?;
     let capture = capture(context, parameters)?;
     let mut session = Session {
         id: String::new(),
@@ -43,14 +51,16 @@ pub(crate) fn create(context: &Context<'_>, store: &mut Store, parameters: &mut 
         expires_at: expires_at(context.now, parameters)?,
         status: Status::Open,
         amount,
-        methods: methods(parameters, &currency, capture)?,
+        methods: methods::take(context, parameters, &currency, capture)?,
         currency,
         lines,
         capture,
-        success_url: page(parameters, "success_url")?.ok_or_else(|| missing("success_url"))?,
+        success_url: success_url(parameters, is_custom)?,
+        is_custom,
+        locale: locale(parameters)?,
         cancel_url: page(parameters, "cancel_url")?,
         client_reference_id: parameters.text("client_reference_id")?,
-        customer_email: parameters.text("customer_email")?,
+        customer_email: email(parameters)?,
         metadata: parameters.metadata("metadata")?,
         payment_metadata: parameters.metadata("payment_intent_data[metadata]")?,
         payment_description: parameters.text("payment_intent_data[description]")?,
@@ -60,7 +70,6 @@ pub(crate) fn create(context: &Context<'_>, store: &mut Store, parameters: &mut 
     // buyers who pay in their own currency, which no buyer does here.
     parameters.ignore(&[
         "adaptive_pricing",
-        "locale",
         "submit_type",
         "billing_address_collection",
         "customer_creation",
@@ -130,14 +139,39 @@ fn currency(parameters: &mut Parameters, name: &str) -> Result<String, ApiError>
     Ok(currency)
 }
 
-fn total(lines: &[Line]) -> Result<u64, ApiError> {
+/// The smallest total, in the currency's smallest unit:
+/// <https://docs.stripe.com/currencies#minimum-and-maximum-charge-amounts>.
+fn minimum(currency: &str) -> u64 {
+    match currency {
+        "gbp" => 30,
+        "aed" | "myr" | "pln" | "ron" => 200,
+        "dkk" => 250,
+        "nok" | "sek" => 300,
+        "hkd" => 400,
+        "mxn" | "thb" => 1000,
+        "czk" => 1500,
+        "huf" => 17_500,
+        _ => 50,
+    }
+}
+
+/// Whether the currency has three decimals. The last one must be zero.
+pub(crate) fn has_three_decimals(currency: &str) -> bool {
+    matches!(currency, "bhd" | "jod" | "kwd" | "omr" | "tnd")
+}
+
+fn total(lines: &[Line], currency: &str) -> Result<u64, ApiError> {
+    let minimum = minimum(currency);
     let total = lines.iter().try_fold(0_u64, |sum, line| {
         sum.checked_add(line.quantity.checked_mul(line.unit_amount)?)
     });
     match total {
-        Some(total) if total < MINIMUM => {
-            let message = format!("The Checkout Session's total amount must be at least {MINIMUM}, not {total}.");
+        Some(total) if total < minimum => {
+            let message = format!("The Checkout Session's total amount must be at least {minimum}, not {total}.");
             Err(ApiError::parameter("line_items", "amount_too_small", message))
+        }
+        Some(total) if has_three_decimals(currency) && total % 10 != 0 => {
+            Err(ApiError::invalid(format!("Amounts in {currency} must end in 0, unlike {total}.")).param("line_items"))
         }
         Some(total) if total <= MAXIMUM => Ok(total),
         _ => {
@@ -167,35 +201,43 @@ fn capture(context: &Context<'_>, parameters: &mut Parameters) -> Result<Capture
     })
 }
 
-fn methods(parameters: &mut Parameters, currency: &str, capture: Capture) -> Result<Vec<Method>, ApiError> {
-    const NAME: &str = "payment_method_types";
-    let named = parameters.list(NAME);
-    let find = |name: &String| {
-        let found = Method::ALL.into_iter().find(|method| method.name() == name);
-        found.ok_or_else(|| {
-            let names = Method::ALL.map(Method::name).join(", ");
-            ApiError::invalid(format!("Invalid {NAME}: {name}. This fake provider has {names}.")).param(NAME)
-        })
+/// Refuses a session with Managed Payments, in which Stripe would be the seller:
+/// <https://docs.stripe.com/payments/managed-payments/set-up>.
+fn check_managed_payments(context: &Context<'_>, parameters: &mut Parameters) -> Result<(), ApiError> {
+    let enabled = parameters.choice("managed_payments[enabled]", &[("true", true), ("false", false)])?;
+    if !enabled.unwrap_or(context.managed_payments) {
+        return Ok(());
+    }
+    let message = "Invalid line_items[0]: the product tax code is missing. Managed Payments needs it. Pass \
+                   managed_payments[enabled]=false to disable Managed Payments for this request.";
+    Err(ApiError::invalid(message).param("line_items[0]"))
+}
+
+fn locale(parameters: &mut Parameters) -> Result<Option<String>, ApiError> {
+    let locales: Vec<_> = LOCALES.split(' ').map(|locale| (locale, locale)).collect();
+    Ok(parameters.choice("locale", &locales)?.map(str::to_owned))
+}
+
+fn email(parameters: &mut Parameters) -> Result<Option<String>, ApiError> {
+    const NAME: &str = "customer_email";
+    match parameters.text(NAME)? {
+        Some(email) if !email.contains('@') || !email.bytes().all(|byte| byte.is_ascii_graphic()) => Err(
+            ApiError::parameter(NAME, "email_invalid", format!("Invalid email address: {email}")),
+        ),
+        email => Ok(email),
+    }
+}
+
+/// Where the browser goes after the payment.
+fn success_url(parameters: &mut Parameters, is_custom: bool) -> Result<String, ApiError> {
+    let (name, refused) = match is_custom {
+        true => ("return_url", &["success_url", "cancel_url"][..]),
+        false => ("success_url", &["return_url"][..]),
     };
-    let mut methods = named.iter().map(find).collect::<Result<Vec<_>, _>>()?;
-    // iDEAL and Bancontact only take euros.
-    if methods.is_empty() {
-        methods = Method::ALL.into();
-        methods.retain(|method| *method == Method::Card || currency == "eur");
-    } else if currency != "eur"
-        && let Some(other) = methods.iter().find(|method| **method != Method::Card)
-    {
-        let message = format!("The payment method {} only takes eur, not {currency}.", other.name());
-        return Err(ApiError::invalid(message).param(NAME));
+    if let Some(other) = refused.iter().find(|other| parameters.has(other)) {
+        return Err(ApiError::invalid(format!("{other} is not supported with this ui_mode.")).param(other));
     }
-    if capture == Capture::ManualSession {
-        methods.retain(|method| *method == Method::Card);
-        if methods.is_empty() {
-            let message = "No payment method is left: capture_method=manual needs card.";
-            return Err(ApiError::invalid(message).param(NAME));
-        }
-    }
-    Ok(methods)
+    page(parameters, name)?.ok_or_else(|| missing(name))
 }
 
 fn expires_at(now: Millis, parameters: &mut Parameters) -> Result<Millis, ApiError> {

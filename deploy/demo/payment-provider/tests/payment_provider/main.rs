@@ -11,6 +11,7 @@ mod payments;
 mod program;
 mod refunds;
 mod restart;
+mod sessions;
 mod simulated;
 mod support;
 mod webhooks;

@@ -16,5 +16,6 @@ mod random;
 mod reconciliation;
 mod refunds;
 mod restores;
+mod sessions;
 mod webhooks;
 mod world;

@@ -22,6 +22,7 @@ const WEBHOOK_SECRET: &str = "whsec_made_up";
 pub(crate) fn new(seed: u64, authorisation_lifetime: Option<u64>) -> Provider {
     let mut settings = Settings::new(KEY);
     settings.seed = seed;
+    (settings.managed_payments, settings.delayed_methods) = (true, true);
     settings.url = "http://provider.test".to_owned();
     settings.authorisation_lifetime = authorisation_lifetime.unwrap_or(settings.authorisation_lifetime);
     settings.webhooks = vec![Endpoint {
@@ -34,6 +35,11 @@ pub(crate) fn new(seed: u64, authorisation_lifetime: Option<u64>) -> Provider {
 
 /// The Stripe client of a router.
 pub(crate) fn client(shared: &Shared, cluster: &str) -> Stripe {
+    client_with(shared, cluster, &[])
+}
+
+/// The Stripe client of a router with the setting `methods`.
+pub(crate) fn client_with(shared: &Shared, cluster: &str, methods: &[&str]) -> Stripe {
     let options = StripeOptions {
         cluster: cluster.to_owned(),
         secret_key: Secret::new(KEY),
@@ -42,7 +48,7 @@ pub(crate) fn client(shared: &Shared, cluster: &str) -> Stripe {
         // So high that the client never delays a request.
         requests_per_second: u32::MAX,
         account_requests_per_second: u32::MAX,
-        methods: Vec::new(),
+        methods: methods.iter().map(|method| (*method).to_owned()).collect(),
     };
     Stripe::new(options, std::sync::Arc::new(Wire(shared.clone())))
 }
@@ -200,6 +206,15 @@ impl World {
         let request = http::Request::post("/v1/refunds").header(AUTHORIZATION, format!("Bearer {KEY}"));
         let request = request.body(format!("payment_intent={payment}&amount={amount}").into());
         assert_eq!(self.state.lock().exchange(&request.unwrap()).unwrap().status(), 200);
+    }
+
+    /// A session with its line items.
+    pub(crate) fn session(&self, id: &str) -> Value {
+        let request = http::Request::get(format!("/v1/checkout/sessions/{id}?expand%5B%5D=line_items"));
+        let request = request
+            .header(AUTHORIZATION, format!("Bearer {KEY}"))
+            .body(Bytes::new());
+        serde_json::from_slice(self.state.lock().exchange(&request.unwrap()).unwrap().body()).unwrap()
     }
 
     /// All payments in the provider's book.

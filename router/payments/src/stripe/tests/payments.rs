@@ -24,12 +24,25 @@ async fn a_new_payment_has_a_page_where_cards_are_only_authorised() {
          line_items[0][price_data][unit_amount]=3800\n\
          line_items[0][price_data][product_data][name]=Order 7K2M-9QXP\n\
          adaptive_pricing[enabled]=false\n\
+         managed_payments[enabled]=false\n\
          expires_at=1800003600\n\
          metadata[rotunda_order]=7K2M-9QXP\n\
          metadata[rotunda_payment]=1\n\
          payment_intent_data[metadata][rotunda_order]=7K2M-9QXP\n\
          payment_intent_data[metadata][rotunda_payment]=1\n\
          payment_intent_data[description]=Order 7K2M-9QXP\n\
+         excluded_payment_method_types[0]=acss_debit\n\
+         excluded_payment_method_types[1]=au_becs_debit\n\
+         excluded_payment_method_types[2]=bacs_debit\n\
+         excluded_payment_method_types[3]=boleto\n\
+         excluded_payment_method_types[4]=customer_balance\n\
+         excluded_payment_method_types[5]=konbini\n\
+         excluded_payment_method_types[6]=multibanco\n\
+         excluded_payment_method_types[7]=nz_bank_account\n\
+         excluded_payment_method_types[8]=oxxo\n\
+         excluded_payment_method_types[9]=sepa_debit\n\
+         excluded_payment_method_types[10]=sofort\n\
+         excluded_payment_method_types[11]=us_bank_account\n\
          payment_method_options[card][capture_method]=manual\n\
          success_url=https://shop.example/paid?code=4f\n\
          cancel_url=https://shop.example/paid?code=4f"
@@ -88,6 +101,43 @@ async fn chosen_methods_without_cards_have_no_option_for_cards() {
         form.contains("payment_method_types[0]=ideal") && !form.contains("card"),
         "{form}"
     );
+}
+
+#[tokio::test]
+async fn a_refused_part_is_left_out_under_another_key() {
+    let refused = |param: &str| failed(CREATE, 400, json!({ "type": "invalid_request_error", "param": param }));
+    let answers = [
+        refused("managed_payments"),
+        refused("customer_email"),
+        refused("line_items"),
+        ok(CREATE, session("open", None)),
+    ];
+    let (stripe, canned) = stripe_with(answers, |options| {
+        options.methods = vec!["klarna".into(), "card".into()]
+    });
+    let mut payment = new_payment();
+    payment.page.email = Some(Secret::new("ana@example.org"));
+    stripe.create(&payment, attempt(0)).await.unwrap();
+    for (request, part) in ["managed_payments", "customer_email", "klarna"].into_iter().enumerate() {
+        assert!(canned.form(request).contains(part), "{part}");
+        assert!(!canned.form(request + 1).contains(part), "{part}");
+        assert_ne!(canned.key(request), canned.key(request + 1));
+    }
+}
+
+#[tokio::test]
+async fn an_address_is_in_no_error_and_is_sent_only_if_the_settings_allow_it() {
+    let mut payment = new_payment();
+    payment.page.email = Some(Secret::new("ana@example.org"));
+    for param in ["customer_email", "other"] {
+        let error = json!({ "param": param, "message": "Invalid email address: ana@example.org" });
+        let strict = stripe([failed(CREATE, 400, error)]).0.strict();
+        let error = strict.create(&payment, attempt(0)).await.unwrap_err();
+        assert!(!format!("{error} {payment:?}").contains("ana@"), "{error}");
+    }
+    let (stripe, canned) = stripe([ok(CREATE, session("open", None))]);
+    stripe.sending_email(false).create(&payment, attempt(0)).await.unwrap();
+    assert!(!canned.form(0).contains("customer_email"));
 }
 
 async fn read(session: Value) -> Result<Payment, ProviderError> {

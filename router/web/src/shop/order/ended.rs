@@ -16,9 +16,11 @@ pub(super) fn over(visit: &Visit<'_>, purchase: &Purchase) -> Response {
         .iter()
         .any(|payment| matches!(&*payment.status, "authorised" | "captured"));
     let heading = t!(language, if has_paid { "places-gone" } else { "time-over" });
+    let returns_money = has_paid || order.payment_processing;
     let main = html! {
         section data-hold-ended {
-            h1 { (heading) " " span { (t!(language, if has_paid { "money-returns" } else { "nothing-charged" })) } }
+            h1 { (heading) " " span { (t!(language, if returns_money { "money-returns" } else { "nothing-charged" })) } }
+            @if order.payment_processing { p.lead { (t!(language, "processing-too-late")) } }
             (bill::refunds(language, purchase))
         }
         section { (bill::headings(visit, purchase)) }

@@ -1,4 +1,4 @@
-//! Sends the buyer to the payment provider, and shows the page for a payment whose outcome is not known yet.
+//! Sends the buyer to the payment provider, and shows the pages for a payment whose outcome is not known yet.
 
 use http::header::REFRESH;
 use http::{Method, StatusCode};
@@ -7,7 +7,7 @@ use rotunda_languages::t;
 use serde_json::json;
 
 use super::{Purchase, api_path, back_to_order, bill, command, held, read};
-use crate::api::Failure;
+use crate::api::{Failure, Refusal};
 use crate::model::{Order, OrderId, OrderStatus, Payment};
 use crate::response::{Response, ResponseExt as _};
 use crate::shop::layout::Frame;
@@ -16,6 +16,8 @@ use crate::shop::{Outcome, plate};
 
 /// How often a page that waits for the bank loads again. Each time costs a request to the provider.
 pub(super) const POLL_SECONDS: &str = "3";
+/// The same while the bank has answered that the money is on its way, which can take long.
+const PROCESSING_POLL_SECONDS: &str = "15";
 
 pub(in crate::shop) async fn pay(visit: &Visit<'_>) -> Outcome {
     let order = read(visit).await?;
@@ -32,6 +34,9 @@ pub(in crate::shop) async fn pay(visit: &Visit<'_>) -> Outcome {
     }
     if order.status == OrderStatus::Open && order.due() == 0 {
         return match command(visit, "confirm", &json!({})).await {
+            Err(Failure::Refused(refusal)) if refusal.code == "voucher_not_valid" => {
+                Ok(back_to_order(visit, note_of(&refusal)))
+            }
             Ok(OrderId { .. }) | Err(Failure::Refused(_)) => Ok(back_to_order(visit, None)),
             Err(failure) => Err(failure),
         };
@@ -72,33 +77,35 @@ pub(super) async fn begin(visit: &Visit<'_>, order: &Order) -> Outcome {
     }
     // The provider stores this address, so it has a short-lived code instead of the order's id.
     let return_url = format!("{}/order/{}/return/{{return_code}}", visit.origin(), visit.language.tag);
-    let provider = visit.settings.payment_provider.as_deref();
-    let note = match command(
-        visit,
-        "payments",
-        &json!({ "return_url": return_url, "provider": provider }),
-    )
-    .await
-    {
+    let note = match command(visit, "payments", &json!({ "return_url": return_url })).await {
         Ok(Payment {
             redirect_url: Some(page),
             ..
         }) => return Ok(to_provider(visit, &page)),
         Ok(_) => Some("note-payment-refused"),
-        Err(Failure::Refused(refusal)) => match refusal.code.as_str() {
-            "no_payment_provider" => Some("note-no-provider"),
-            "hold_expired" => None,
-            _ => Some("note-payment-refused"),
-        },
+        Err(Failure::Refused(refusal)) => note_of(&refusal),
         Err(failure) => return Err(failure),
     };
     Ok(back_to_order(visit, note))
 }
 
+/// The note for a payment that could not be begun. Only `note-payment-refused` asks the buyer to try again.
+fn note_of(refusal: &Refusal) -> Option<&'static str> {
+    Some(match (refusal.code.as_str(), refusal.reason.as_deref()) {
+        ("hold_expired", _) => return None,
+        ("payment_refused" | "order_state" | "idempotency_key_reused", None) => "note-payment-refused",
+        ("payment_refused", Some("below_minimum")) => "note-amount-too-small",
+        ("payment_refused", Some("not_a_multiple")) => "note-amount-not-taken",
+        ("voucher_not_valid", _) => "note-card-blocked",
+        ("too_large", _) => "note-too-many-payments",
+        _ => "note-no-provider",
+    })
+}
+
 /// A form may lead only to the origins in its page's policy. A provider's page elsewhere, such as under a museum's own
 /// domain, is reached through a page of ours.
 fn to_provider(visit: &Visit<'_>, page: &str) -> Response {
-    if visit.settings.payment_origin.as_deref() == Some(plate::origin_of(page)) {
+    if visit.settings.payment_origins.contains(plate::origin_of(page)) {
         return visit.go_to(page);
     }
     let text = t!(visit.language, "to-payment");
@@ -123,4 +130,20 @@ pub(super) fn waiting(visit: &Visit<'_>, purchase: &Purchase) -> Response {
         .frame(visit, heading)
         .render(visit, &main)
         .with(REFRESH, POLL_SECONDS)
+}
+
+/// The page of an order whose money is on its way. It has no button that pays or releases.
+pub(super) fn processing(visit: &Visit<'_>, purchase: &Purchase) -> Response {
+    let language = visit.language;
+    let heading = t!(language, "processing");
+    let main = html! {
+        section data-hold-ended {
+            h1 { (heading) " " span { (t!(language, "do-not-pay-again")) } }
+            p.lead { (t!(language, "processing-why")) }
+            p.row { a.button href=(visit.path()) { (t!(language, "look-again")) } }
+        }
+        (bill::section(visit, purchase))
+    };
+    let page = purchase.frame(visit, heading).render(visit, &main);
+    page.with(REFRESH, PROCESSING_POLL_SECONDS)
 }
