@@ -42,7 +42,9 @@ test('a buyer gets an invoice for her company and a credit note, and the account
   const { text } = await mailbox.get(`/api/mails/${mail.id}`);
   await ana.go(text.match(/\/order\/en\/\w+\/invoices/)[0]);
   await ana.page.getByLabel('Company or name').fill('<b>Acme</b> & Söhne');
-  await ana.page.getByLabel('Address', { exact: true }).fill('Rua do Ouro 12\n1100-060 Lisboa');
+  await ana.page.getByLabel('Street and number').fill('Rua do Ouro 12');
+  await ana.page.getByLabel('Postcode').fill('1100-060');
+  await ana.page.getByLabel('City').fill('Lisboa');
   await ana.follow(ana.button('Save address'));
   await ana.see('The address is saved');
   assert.equal(await ana.page.getByLabel('Company or name').inputValue(), '<b>Acme</b> & Söhne');

@@ -22,6 +22,9 @@ const PART: &str = "5000";
 /// Maximum number of rows in a DATEV batch.
 const MAX_DATEV_ROWS: usize = 99_999;
 
+/// Xero imports no longer file.
+const MAX_XERO_ROWS: usize = 300;
+
 /// Runs `rotunda invoices`.
 pub(crate) async fn run(arguments: InvoicesArguments) -> Result<(), Failure> {
     match arguments.command {
@@ -94,13 +97,14 @@ async fn get(arguments: GetArguments) -> Result<(), Failure> {
     let router = RouterClient::from_arguments(&arguments.router)?;
     let venue = plain("the id of a venue", &arguments.venue)?;
     let number = plain("the number of a document", &arguments.number)?;
-    let path = format!("/v1/venues/{venue}/documents/{number}");
-    let pdf = router
+    let (suffix, extension) = if arguments.xml { (".xml", "xml") } else { ("", "pdf") };
+    let path = format!("/v1/venues/{venue}/documents/{number}{suffix}");
+    let bytes = router
         .download(&with_query(&path, &[("language", arguments.language.as_deref())]))
         .await;
-    let (pdf, _) = pdf.map_err(|error| error.into_failure(&router, &format!("reading {number}")))?;
-    let mut file = NewFile::create(arguments.file.unwrap_or_else(|| format!("{number}.pdf").into()))?;
-    file.write(&pdf)?;
+    let (bytes, _) = bytes.map_err(|error| error.into_failure(&router, &format!("reading {number}")))?;
+    let mut file = NewFile::create(arguments.file.unwrap_or_else(|| format!("{number}.{extension}").into()))?;
+    file.write(&bytes)?;
     file.finish(arguments.output)
 }
 
@@ -114,6 +118,7 @@ pub(crate) async fn journal(arguments: JournalArguments) -> Result<(), Failure> 
         JournalFormat::Csv => ("csv", 1, format!("journal-{venue}_{from}_{to}.csv")),
         JournalFormat::Datev => ("datev", 2, format!("EXTF_{venue}_{from}_{to}.csv")),
         JournalFormat::Hledger => ("hledger", 1, format!("{venue}_{from}_{to}.journal")),
+        JournalFormat::Xero => ("xero", 1, format!("xero-{venue}_{from}_{to}.csv")),
     };
     let mut file = NewFile::create(arguments.file.unwrap_or_else(|| name.into()))?;
     let (mut after, mut rows) = (None, 0);
@@ -128,8 +133,13 @@ pub(crate) async fn journal(arguments: JournalArguments) -> Result<(), Failure> 
             part.map_err(|error| error.into_failure(&router, &format!("reading the journal of {venue}")))?;
         let body = without_head(&part, head_lines);
         rows += body.split_inclusive(|byte| *byte == b'\n').count();
-        if arguments.format == JournalFormat::Datev && rows > MAX_DATEV_ROWS {
-            let failure = Failure::failed(format!("a DATEV batch has at most {MAX_DATEV_ROWS} rows"));
+        let (what, max_rows) = match arguments.format {
+            JournalFormat::Datev => ("a DATEV batch", MAX_DATEV_ROWS),
+            JournalFormat::Xero => ("a file for Xero", MAX_XERO_ROWS),
+            JournalFormat::Csv | JournalFormat::Hledger => ("a file", usize::MAX),
+        };
+        if rows > max_rows {
+            let failure = Failure::failed(format!("{what} has at most {max_rows} rows"));
             return Err(failure.next("export fewer days at a time"));
         }
         file.write(if after.is_none() { &part } else { body })?;

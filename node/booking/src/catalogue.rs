@@ -14,18 +14,19 @@ pub mod language;
 mod pricing;
 mod seller;
 mod storefront;
+pub mod tax_rate;
 mod texts;
 mod validate;
 
 pub use colour::Colour;
 pub use description::{
-    BundleDescription, BundleUnitDescription, GoodDescription, LegDescription, LinksDescription, NetworkDescription,
-    NetworkHeader, OpeningDescription, PriceRuleDescription, ProductDescription, SellerDescription, ThemeDescription,
-    TranslationDescription, UnitDescription, VenueDescription,
+    BasisPoints, BundleDescription, BundleUnitDescription, GoodDescription, LegDescription, LinksDescription,
+    NetworkDescription, NetworkHeader, OpeningDescription, PriceRuleDescription, ProductDescription, SellerDescription,
+    ThemeDescription, TranslationDescription, UnitDescription, VenueDescription,
 };
 pub use goods::{GoodDefinition, GoodKind};
 pub use pricing::{EVERY_DAY, PriceLimits, PriceRule, Pricing};
-pub use seller::Seller;
+pub use seller::{Billing, Seller, TaxRounding, is_country};
 pub use storefront::{Artwork, Links, PATTERNS, Storefront, Theme};
 pub use texts::{Texts, Translation};
 pub use validate::{Problem, validate};
@@ -74,7 +75,7 @@ pub struct VenueDefinition {
     /// Digits of the currency's minor unit. The importer looks them up, because replicas that apply log entries use no
     /// currency table.
     pub currency_digits: u8,
-    /// Tax included in prices, in basis points.
+    /// Tax included in prices, as [`tax_rate`] describes.
     pub tax_basis_points: u32,
     /// Maximum number of people in the building at once, over all products.
     pub building_capacity: u32,
@@ -105,6 +106,17 @@ impl VenueDefinition {
     #[must_use]
     pub fn good(&self, slug: &str) -> Option<&GoodDefinition> {
         self.goods.iter().find(|good| good.slug == slug)
+    }
+
+    /// Whether the definition has a fine [`tax_rate`] or a seller with [`Billing`], which need version 4 of the rules.
+    #[must_use]
+    pub fn has_billing_settings(&self) -> bool {
+        let of_products = self.products.iter().map(|product| product.tax_rate(self));
+        let mut rates = of_products.chain(self.goods.iter().map(|good| good.tax_basis_points));
+        let has_billing = |seller: &Seller| seller.billing != Billing::default();
+        tax_rate::is_fine(self.tax_basis_points)
+            || rates.any(tax_rate::is_fine)
+            || self.seller.as_ref().is_some_and(has_billing)
     }
 }
 

@@ -15,7 +15,7 @@ pub use self::document::{Corrected, Document, DocumentKind, DocumentLine, LineKi
 pub use self::query::{
     DocumentAnswer, DocumentPage, DocumentQuery, JournalLine, JournalPage, MAX_DOCUMENTS, MAX_RECIPIENTS,
 };
-pub use self::recipient::{MAX_CHANGES_BY_BUYER, RecipientChange};
+pub use self::recipient::{Correction, MAX_CHANGES_BEFORE_SALE, MAX_CHANGES_BY_BUYER, RecipientChange};
 use crate::reference::Reference;
 
 /// The reference of a booking or an order, such as `TIDES-7QK2-M9`, from its venue's id and its sequence number.

@@ -4,8 +4,10 @@
 //! [`currency_digits`] uses a library's table of currencies, and only the importer calls it: the catalogue stores the result, since
 //! two versions of the binary may have different tables.
 
+use crate::catalogue::tax_rate;
+
 /// Tax contained in `total`, where `total` includes it: `total x bp / (10000 + bp)`, rounded half away from zero.
-/// `basis_points` of 600 are 6 %.
+/// `basis_points` of 600 are 6 %; [`tax_rate`] describes rates with more digits.
 #[must_use]
 #[inline]
 pub fn contained_tax(total: i64, basis_points: u32) -> i64 {
@@ -17,8 +19,8 @@ pub fn contained_tax(total: i64, basis_points: u32) -> i64 {
         let magnitude = (2 * numerator.abs() + denominator) / (2 * denominator);
         return magnitude * numerator.signum();
     }
-    let numerator = i128::from(total) * i128::from(basis_points);
-    let denominator = 10_000 + i128::from(basis_points);
+    let millionths = i128::from(tax_rate::millionths(basis_points));
+    let (numerator, denominator) = (i128::from(total) * millionths, i128::from(tax_rate::WHOLE) + millionths);
     let magnitude = (2 * numerator.abs() + denominator) / (2 * denominator);
     // The tax is at most the total, so it fits into an `i64`.
     (magnitude * numerator.signum()) as i64
@@ -246,8 +248,9 @@ mod tests {
         #[test]
         fn tax_is_off_by_at_most_half_a_cent(total: i64, basis_points in prop_oneof![0..=30_000_u32, any::<u32>()]) {
             let tax = i128::from(contained_tax(total, basis_points));
-            let denominator = 10_000 + i128::from(basis_points);
-            let error = tax * denominator - i128::from(total) * i128::from(basis_points);
+            let millionths = i128::from(tax_rate::millionths(basis_points));
+            let denominator = 1_000_000 + millionths;
+            let error = tax * denominator - i128::from(total) * millionths;
             prop_assert!(2 * error.abs() <= denominator);
             prop_assert!(tax.abs() <= i128::from(total).abs());
         }

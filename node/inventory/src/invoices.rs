@@ -3,11 +3,12 @@
 mod issue;
 mod read;
 mod recipient;
+mod rounding;
 mod rows;
 #[cfg(test)]
 mod script;
 
-pub(crate) use self::issue::issue;
+pub(crate) use self::issue::{Items, issue};
 pub(crate) use self::read::{answer, check_newest};
 pub(crate) use self::recipient::{change_recipient, erase_recipient};
-pub(crate) use self::rows::{BookingDocuments, DocumentCounters, RecipientRow};
+pub(crate) use self::rows::{BookingDocuments, DocumentCounters, RecipientHistory, RecipientRow, TaxBalances};

@@ -99,6 +99,10 @@ pub(crate) enum Table {
     PromoCode = 0x53,
     /// What orders have taken from gift cards and promo codes, by voucher and order.
     Debit = 0x54,
+    /// What credit notes have left of invoices that round their tax once for each rate, by booking.
+    TaxBalances = 0x5a,
+    /// How often the recipient of documents was changed, by booking.
+    RecipientHistory = 0x5b,
     /// Number of changes of a buyer's contact, by order.
     ContactRevision = 0x5c,
     /// What buyers and the venue owe each other, by kind and booking.

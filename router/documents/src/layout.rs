@@ -180,12 +180,12 @@ impl Layout<'_> {
 
         self.facts(end + 4.0);
 
-        let corrections = self.words.corrections();
-        self.top += if corrections.is_empty() { 0.0 } else { 12.0 };
-        for correction in corrections {
-            let correction = self.set(&correction, BODY, self.body, 4);
-            self.make_room(correction.height());
-            self.top = self.paragraphs(vec![correction], self.body, self.top);
+        let remarks = self.words.remarks();
+        self.top += if remarks.is_empty() { 0.0 } else { 12.0 };
+        for remark in remarks {
+            let remark = self.set(&remark, BODY, self.body, 4);
+            self.make_room(remark.height());
+            self.top = self.paragraphs(vec![remark], self.body, self.top);
         }
         if self.document.needs_certified_till {
             self.top += 12.0;

@@ -1,5 +1,6 @@
-//! Renders invoices and credit notes as PDF, in every language of the shop. The router calls [`render`] with what the
-//! cluster has stored; this crate knows nothing of bookings, and reads no file and no clock.
+//! Renders invoices and credit notes as PDF and as XRechnung, in every language of the shop. The router calls
+//! [`render`] or [`xrechnung()`] with what the cluster has stored; this crate knows nothing of bookings, and reads no
+//! file and no clock.
 //!
 //! `wording` says what is printed, `text` turns it into glyphs, `layout` places those on `sheets`, and `pdf` writes the
 //! file.
@@ -8,14 +9,19 @@ mod fonts;
 mod layout;
 mod model;
 mod pdf;
+mod place;
 mod printable;
 mod sheets;
 mod text;
 mod wording;
+mod xrechnung;
 
 use rotunda_languages::Language;
 
-pub use self::model::{Corrected, Document, Kind, Line, Method, Paper, Payment, Recipient, Seller, TaxSum};
+pub use self::model::{Corrected, Document, Kind, Line, Method, Paper, Payment, Recipient, Revision, Seller, TaxSum};
+pub use self::place::Place;
+pub use self::printable::unprintable;
+pub use self::xrechnung::{Missing, xrechnung};
 
 /// A fault of this crate or its fonts. No text in a document causes one.
 #[derive(Debug, thiserror::Error)]

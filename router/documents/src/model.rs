@@ -1,8 +1,10 @@
-//! The contents of an invoice or a credit note. The caller computes all amounts and local dates; this crate only prints
-//! them. Amounts are minor units, and are printed with the sign that they have: a credit note's title says that its
-//! positive amounts are returned.
+//! The contents of an invoice or a credit note. The caller computes all totals, taxes and local dates; this crate derives
+//! only net prices. Amounts are minor units, and are printed with the sign that they have: a credit note's title says
+//! that its positive amounts are returned. Tax rates are millionths: 60,000 is 6 %.
 
 use jiff::civil::{Date, DateTime};
+
+use crate::Place;
 
 /// An invoice or a credit note.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +23,8 @@ pub struct Document {
     pub seller: Seller,
     /// The buyer, if the document is addressed to one.
     pub recipient: Option<Recipient>,
+    /// Set if the recipient was replaced after the issue.
+    pub revision: Option<Revision>,
     /// The booking's reference.
     pub reference: Option<String>,
     /// The ISO 4217 code of all amounts.
@@ -35,10 +39,31 @@ pub struct Document {
     pub total: i64,
     /// How the total was paid or, on a credit note, returned. Nothing is said about payment if this is empty.
     pub payments: Vec<Payment>,
+    /// The day on which an invoice's open amount is due.
+    pub due: Option<Date>,
+    /// Whether the lines also show their unit prices without tax.
+    pub shows_net_prices: bool,
     /// Whether the law demands a certified till. The document then says that it is not a fiscal invoice.
     pub needs_certified_till: bool,
     /// The size of its pages.
     pub paper: Paper,
+}
+
+impl Document {
+    /// The amount that is still to be paid or returned.
+    pub(crate) fn owed(&self) -> i64 {
+        let owed = self.payments.iter().filter(|payment| payment.method == Method::Owed);
+        owed.fold(0, |sum, payment| sum.saturating_add(payment.amount))
+    }
+}
+
+/// A corrected version of a document, with another recipient.
+#[derive(Clone, Copy, Debug)]
+pub struct Revision {
+    /// Number of the correction, from 1.
+    pub number: u32,
+    /// Its day.
+    pub date: Date,
 }
 
 /// What a document is.
@@ -68,8 +93,14 @@ pub struct Corrected {
 pub struct Seller {
     /// Legal name.
     pub name: String,
-    /// Postal address, with line feeds between its lines.
+    /// The whole postal address, with line feeds between its lines.
     pub address: String,
+    /// Parts of `address`.
+    pub place: Place,
+    /// Telephone number for questions.
+    pub phone: Option<String>,
+    /// The account to which open amounts are transferred.
+    pub iban: Option<String>,
     /// VAT or tax number.
     pub tax_id: String,
     /// Entry in a register of companies or charities.
@@ -87,8 +118,14 @@ pub struct Seller {
 pub struct Recipient {
     /// Person or organisation.
     pub name: String,
-    /// Postal address, with line feeds between its lines. May be empty.
+    /// The whole postal address, with line feeds between its lines. May be empty.
     pub address: String,
+    /// Parts of `address`.
+    pub place: Place,
+    /// The buyer's own reference, such as an order number or a Leitweg-ID.
+    pub reference: Option<String>,
+    /// The buyer's address for electronic invoices. It is not printed.
+    pub email: Option<String>,
     /// VAT or tax number.
     pub tax_id: Option<String>,
 }
@@ -109,16 +146,27 @@ pub struct Line {
     /// What was taken off the whole line, or 0.
     pub discount: i64,
     /// The tax rate, or `None` outside of tax, as for a gift card.
-    pub tax_basis_points: Option<u32>,
+    pub tax_rate: Option<u32>,
     /// The line's amount, with tax and after the discount.
     pub total: i64,
+    /// The tax that `total` contains.
+    pub tax: i64,
+}
+
+impl Line {
+    /// An amount at this line's rate without its tax, rounded half away from zero.
+    pub(crate) fn net(&self, amount: i64) -> i64 {
+        let gross = 1_000_000 + i128::from(self.tax_rate.unwrap_or(0));
+        let net = (2_000_000 * i128::from(amount) + i128::from(amount.signum()) * gross) / (2 * gross);
+        i64::try_from(net).unwrap_or(amount)
+    }
 }
 
 /// The sums of one tax rate. Their gross amount is `net + tax`.
 #[derive(Clone, Copy, Debug)]
 pub struct TaxSum {
     /// The rate.
-    pub basis_points: u32,
+    pub rate: u32,
     /// The amount without tax.
     pub net: i64,
     /// The tax.

@@ -49,6 +49,13 @@ fn printable(character: char) -> Option<char> {
     }
 }
 
+/// The first character of the text that a document would print as `□`, because no font has it.
+#[must_use]
+pub fn unprintable(text: &str) -> Option<char> {
+    text.chars()
+        .find(|&character| character != MISSING && printable(character) == Some(MISSING))
+}
+
 /// The lines of a text that are not blank, in printable characters.
 pub(crate) fn lines(text: &str) -> Vec<String> {
     let text = match text.char_indices().nth(MAX_CHARACTERS) {

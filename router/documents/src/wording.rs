@@ -30,12 +30,16 @@ impl<'a> Wording<'a> {
 
     /// A document that says that it is no invoice is not called one.
     pub(crate) fn title(self) -> String {
-        self.text(match (self.is_invoice(), self.document.needs_certified_till) {
+        let title = self.text(match (self.is_invoice(), self.document.needs_certified_till) {
             (true, false) => "document-invoice",
             (false, false) => "document-credit-note",
             (true, true) => "document-record-of-sale",
             (false, true) => "document-record-of-refund",
-        })
+        });
+        match self.document.revision {
+            Some(_) => t!(self.language, "document-revised-title", title = title).into_owned(),
+            None => title,
+        }
     }
 
     pub(crate) fn title_and_number(self) -> String {
@@ -93,8 +97,47 @@ impl<'a> Wording<'a> {
         facts.map(|(label, value)| (self.text(label), value)).collect()
     }
 
+    /// The paragraphs between the facts and the lines.
+    pub(crate) fn remarks(self) -> Vec<String> {
+        let recipient = self.document.recipient.as_ref();
+        let reference = recipient.and_then(|buyer| buyer.reference.as_deref());
+        let reference = reference.map(|text| t!(self.language, "document-buyer-reference", text = isolated(text)));
+        let mut remarks: Vec<String> = self.revision().into_iter().chain(self.corrections()).collect();
+        remarks.extend(reference.map(String::from));
+        remarks.extend(self.terms());
+        remarks
+    }
+
+    /// Says that the document replaces a version with another recipient.
+    pub(crate) fn revision(self) -> Option<String> {
+        let revision = self.document.revision?;
+        let (number, date) = (revision.number.to_string(), self.language.date(revision.date));
+        Some(t!(self.language, "document-revision", number = number, date = date).into_owned())
+    }
+
+    /// When and where the open amount of an invoice is to be paid.
+    pub(crate) fn terms(self) -> Vec<String> {
+        let document = self.document;
+        if !self.is_invoice() || document.owed() == 0 {
+            return Vec::new();
+        }
+        let due = document
+            .due
+            .map(|day| t!(self.language, "document-due", date = self.language.date(day)));
+        let account = document.seller.iban.as_deref().map(|iban| {
+            let characters: Vec<char> = iban.chars().collect();
+            let groups: Vec<String> = characters.chunks(4).map(String::from_iter).collect();
+            t!(
+                self.language,
+                "document-transfer",
+                iban = isolated(&groups.join("\u{a0}"))
+            )
+        });
+        due.into_iter().chain(account).map(String::from).collect()
+    }
+
     /// A sentence for each invoice that the document corrects.
-    pub(crate) fn corrections(self) -> Vec<String> {
+    fn corrections(self) -> Vec<String> {
         let Kind::CreditNote { corrects } = &self.document.kind else {
             return Vec::new();
         };
@@ -121,8 +164,8 @@ impl<'a> Wording<'a> {
         ])
     }
 
-    pub(crate) fn rate(self, basis_points: Option<u32>) -> String {
-        basis_points.map_or_else(|| "–".to_owned(), |rate| self.language.percent(rate))
+    pub(crate) fn rate(self, rate: Option<u32>) -> String {
+        rate.map_or_else(|| "–".to_owned(), |rate| self.language.percent(rate))
     }
 
     pub(crate) fn total(self) -> String {
@@ -154,10 +197,10 @@ impl<'a> Wording<'a> {
     /// The paragraphs at the end. Each may be empty.
     pub(crate) fn notes(self) -> [String; 2] {
         let document = self.document;
-        let has_zero_rate = document.taxes.iter().any(|sum| sum.basis_points == 0);
+        let has_zero_rate = document.taxes.iter().any(|sum| sum.rate == 0);
         let tax_note = document.seller.tax_note.clone().filter(|_| has_zero_rate);
         let mut sentences = Vec::new();
-        if document.taxes.iter().any(|sum| sum.basis_points > 0) {
+        if document.taxes.iter().any(|sum| sum.rate > 0) {
             sentences.push(self.text("document-prices-with-tax"));
         }
         if self.is_invoice() && document.lines.iter().any(|line| line.visit.is_none()) {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::{FutureExt, StreamExt, stream};
 use parking_lot::Mutex;
-use rotunda_booking::catalogue::BundleDefinition;
+use rotunda_booking::catalogue::{BundleDefinition, VenueDefinition};
 use rotunda_protocol::shard_map::VenueInfo;
 use tokio::time::Instant;
 
@@ -25,23 +25,15 @@ const BUILD_TIME: Duration = Duration::from_secs(2);
 /// Number of catalogues that are read at the same time.
 const CONCURRENT: usize = 16;
 
-/// A bundle and the museum network that sells it.
-#[derive(Clone, Debug)]
-pub struct FoundBundle {
-    /// Id of the network.
-    pub network: Option<Arc<str>>,
-    /// The bundle.
-    pub definition: Arc<BundleDefinition>,
-}
-
 /// All bundles at some moment.
 #[derive(Debug)]
 pub struct Index {
     built: Instant,
     /// Whether the catalogues of all venues could be read.
     pub is_complete: bool,
-    /// The bundles, by id. Several networks may use the same id.
-    pub bundles: BTreeMap<String, Vec<FoundBundle>>,
+    /// The bundles, by id. Imports keep ids unique, but older versions did not: the bundle with the oldest venue then
+    /// has the id.
+    pub bundles: BTreeMap<String, BundleDefinition>,
 }
 
 /// Builds and keeps the index of all bundles.
@@ -106,28 +98,35 @@ async fn build(backend: &dyn Backend, catalogues: &CatalogueCache, deadline: Ins
     let reads = map.venues().iter().cloned().map(|venue: VenueInfo| {
         let read = async move {
             let catalogue = catalogues.get(backend, venue.number, None, deadline).await;
-            (venue.network, catalogue)
+            (venue.number, catalogue)
         };
         read.boxed()
     });
-    let read: Vec<_> = stream::iter(reads).buffered(CONCURRENT).collect().await;
+    let mut read: Vec<_> = stream::iter(reads).buffered(CONCURRENT).collect().await;
+    read.sort_by_key(|(number, _)| *number);
     let mut index = Index {
         built: Instant::now(),
         is_complete: read.iter().all(|(_, catalogue)| catalogue.is_ok()),
         bundles: BTreeMap::new(),
     };
-    for (network, catalogue) in read {
-        let Ok(Some(catalogue)) = catalogue else { continue };
-        for bundle in &catalogue.definition.checkout.bundles {
-            let found = index.bundles.entry(bundle.slug.clone()).or_default();
-            // The catalogues of all its venues contain the bundle; keep it once for each network.
-            if !found.iter().any(|known| known.network == network) {
-                found.push(FoundBundle {
-                    network: network.clone(),
-                    definition: Arc::new(bundle.clone()),
-                });
-            }
-        }
+    let catalogues = read
+        .iter()
+        .filter_map(|(_, catalogue)| catalogue.as_ref().ok()?.as_ref());
+    let venues: Vec<&VenueDefinition> = catalogues.map(|catalogue| &*catalogue.definition).collect();
+    let by_id: BTreeMap<&str, &VenueDefinition> = venues.iter().map(|venue| (venue.slug.as_str(), *venue)).collect();
+    let is_left_over = |bundle: &BundleDefinition| {
+        let mut legs = bundle.legs.iter().filter_map(|(id, _)| by_id.get(id.as_str()));
+        let is_same = |known: &BundleDefinition| known.slug == bundle.slug && known.legs == bundle.legs;
+        legs.any(|leg| !leg.checkout.bundles.iter().any(is_same))
+    };
+    // A copy that its other venues have lost or replaced cannot be sold, so it must not hide one that can.
+    let copies = venues.iter().flat_map(|venue| &venue.checkout.bundles);
+    let (left_over, whole): (Vec<_>, Vec<_>) = copies.partition(|bundle| is_left_over(bundle));
+    for bundle in whole.into_iter().chain(left_over) {
+        index
+            .bundles
+            .entry(bundle.slug.clone())
+            .or_insert_with(|| bundle.clone());
     }
     index
 }

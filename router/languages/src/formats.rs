@@ -157,10 +157,10 @@ impl Language {
         self.with_currency(&number, currency.code)
     }
 
-    /// `5.5%`, from hundredths of a percent.
-    pub fn percent(&self, basis_points: u32) -> String {
-        let mut decimal = Decimal::from(basis_points);
-        decimal.multiply_pow10(-2);
+    /// `5.5%`, from 55,000 millionths.
+    pub fn percent(&self, millionths: u32) -> String {
+        let mut decimal = Decimal::from(millionths);
+        decimal.multiply_pow10(-4);
         decimal.trim_end();
         let number = self.format(|formatters| Some(formatters.number.format_to_string(&decimal)));
         t!(self, "document-percent", number = number).into_owned()

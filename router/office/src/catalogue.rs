@@ -7,6 +7,7 @@
 //! The cluster stores no file, only definitions. So an import replaces all edits of its venues; `export` returns a file
 //! that has them.
 
+mod across_venues;
 mod changes;
 mod check;
 mod describe;
@@ -17,6 +18,7 @@ mod part;
 mod preview;
 mod regions;
 mod texts;
+mod warnings;
 
 use axum::body::Bytes;
 use axum::response::Response;

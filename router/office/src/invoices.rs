@@ -1,10 +1,10 @@
-//! Invoices and credit notes (*documents*): lists of them, and each as a PDF file. The rules issue them, see
-//! `rotunda_booking::invoices`. The modules below have their JSON and PDF, their recipient, and the exports for
+//! Invoices and credit notes (*documents*): lists of them, and each as a PDF or XML file. The rules issue them, see
+//! `rotunda_booking::invoices`. The modules below have their JSON and files, their recipient, and the exports for
 //! accounting programs and tills.
 
+mod file;
 pub(crate) mod journal;
 mod payments;
-mod pdf;
 pub(crate) mod recipient;
 pub(crate) mod till;
 pub(crate) mod view;
@@ -16,7 +16,7 @@ use axum::response::Response;
 use futures::future::try_join_all;
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, RETRY_AFTER, X_CONTENT_TYPE_OPTIONS};
 use http::{HeaderValue, StatusCode};
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{VenueDefinition, tax_rate};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::invoices::{Document, DocumentAnswer, DocumentPage, DocumentQuery, MAX_DOCUMENTS};
 use rotunda_booking::query::{Answer, Query};
@@ -33,6 +33,7 @@ use rotunda_sales::orders;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use utoipa_axum::routes;
 
+use self::file::Format;
 use self::view::{DocumentList, Issued};
 
 /// Maximum number of PDF documents that are rendered at a time, each on a blocking thread. Further requests wait until
@@ -172,25 +173,22 @@ fn list(call: &Call, pages: &[(VenueNo, DocumentPage)], next: Option<u64>) -> Re
     )))
 }
 
-/// The PDF of the document with this number. `.pdf` may follow the number.
+/// The file of the document with this number, which `.pdf` or `.xml` may follow.
 async fn download(
     call: &Call,
     pages: &[(VenueNo, DocumentPage)],
     number: &str,
     language: Option<&str>,
 ) -> Result<Response, Problem> {
+    let (number, format) = Format::of(number);
     for (venue, page) in pages {
-        let is_wanted = |document: &&Document| document.number.eq_ignore_ascii_case(without_extension(number));
+        let is_wanted = |document: &&Document| document.number.eq_ignore_ascii_case(number);
         if let Some(document) = page.documents.iter().find(is_wanted) {
-            return pdf::respond(call, *venue, &Issued::of(call, page, document)?, language).await;
+            return file::respond(call, *venue, &Issued::of(call, page, document)?, format, language).await;
         }
     }
     let detail = "There is no document with this number here. The list at `.../documents` has the numbers.";
     Err(Problem::new(Code::UnknownDocument, detail).issue("{number}", "no such document"))
-}
-
-fn without_extension(number: &str) -> &str {
-    number.strip_suffix(".pdf").unwrap_or(number)
 }
 
 /// Local days of a venue, and their instants.
@@ -286,8 +284,9 @@ fn csv_row(file: &mut String, cells: &[&str]) {
 }
 
 /// A rate in percent, such as `5.5`.
-fn percent(basis_points: u32) -> String {
-    let text = format!("{}.{:02}", basis_points / 100, basis_points % 100);
+fn percent(rate: u32) -> String {
+    let millionths = tax_rate::millionths(rate);
+    let text = format!("{}.{:04}", millionths / 10_000, millionths % 10_000);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
@@ -351,7 +350,7 @@ pub(crate) async fn list_of_venue(call: Call, PathParams(slug): PathParams<Strin
     list(&call, &[page], next)
 }
 
-/// Get an invoice or credit note of an order as PDF.
+/// Get an invoice or credit note of an order as PDF or XRechnung.
 ///
 /// Without `language`, it is in the language of the order's contact, else in one of `Accept-Language`, else in the
 /// venue's, else in English.
@@ -359,11 +358,11 @@ pub(crate) async fn list_of_venue(call: Call, PathParams(slug): PathParams<Strin
     get, path = "/v1/orders/{order}/documents/{number}", tag = "invoices",
     params(
         ("order" = String, Path, description = "Order id. Staff may also use the reference"),
-        ("number" = String, Path, description = "The document's number, for example `TIDES-000042`"),
+        ("number" = String, Path, description = "The document's number, for example `TIDES-000042`. With `.xml` after it, the file is an XRechnung in UBL"),
         ("language" = Option<String>, Query, description = "`en`, `de`, `es`, `fr`, `pt`, `ja` or `ar`"),
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have an order with the same reference"),
     ),
-    responses((status = 200, body = String, content_type = "application/pdf")),
+    responses((status = 200, content((String = "application/pdf"), (String = "application/xml")))),
 )]
 pub(crate) async fn get_of_order(
     call: Call,
@@ -374,7 +373,7 @@ pub(crate) async fn get_of_order(
     download(&call, &documents_of(&call, &legs).await?, &number, language.as_deref()).await
 }
 
-/// Get an invoice or credit note of a booking as PDF.
+/// Get an invoice or credit note of a booking as PDF or XRechnung.
 ///
 /// Without `language`, it is in the language of the order's contact, else in one of `Accept-Language`, else in the
 /// venue's, else in English.
@@ -382,11 +381,11 @@ pub(crate) async fn get_of_order(
     get, path = "/v1/bookings/{booking}/documents/{number}", tag = "invoices",
     params(
         ("booking" = String, Path, description = "Booking id. Staff may also use the reference"),
-        ("number" = String, Path, description = "The document's number, for example `TIDES-000042`"),
+        ("number" = String, Path, description = "The document's number, for example `TIDES-000042`. With `.xml` after it, the file is an XRechnung in UBL"),
         ("language" = Option<String>, Query, description = "`en`, `de`, `es`, `fr`, `pt`, `ja` or `ar`"),
         ("venue" = Option<String>, Query, description = "Venue id. Needed only if several venues have a booking with the same reference"),
     ),
-    responses((status = 200, body = String, content_type = "application/pdf")),
+    responses((status = 200, content((String = "application/pdf"), (String = "application/xml")))),
 )]
 pub(crate) async fn get_of_booking(
     call: Call,
@@ -403,17 +402,17 @@ pub(crate) async fn get_of_booking(
     .await
 }
 
-/// Get an invoice or credit note of a venue as PDF.
+/// Get an invoice or credit note of a venue as PDF or XRechnung.
 ///
 /// Without `language`, it is in the language of the order's contact, else in one of `Accept-Language`, else in the
 /// venue's, else in English.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/documents/{number}", tag = "invoices",
     params(
-        ("number" = String, Path, description = "The document's number, for example `TIDES-000042`"),
+        ("number" = String, Path, description = "The document's number, for example `TIDES-000042`. With `.xml` after it, the file is an XRechnung in UBL"),
         ("language" = Option<String>, Query, description = "`en`, `de`, `es`, `fr`, `pt`, `ja` or `ar`"),
     ),
-    responses((status = 200, body = String, content_type = "application/pdf")),
+    responses((status = 200, content((String = "application/pdf"), (String = "application/xml")))),
 )]
 pub(crate) async fn get_of_venue(
     call: Call,
@@ -421,7 +420,7 @@ pub(crate) async fn get_of_venue(
 ) -> Result<Response, Problem> {
     let [language] = call.parameters(["language"])?;
     let query = DocumentQuery::Number {
-        number: without_extension(&number).to_owned(),
+        number: Format::of(&number).0.to_owned(),
     };
     let page = page_of(ask_venue(&call, &slug, query).await?)?;
     let venue = call.venue(&slug, "{venue}")?.number;

@@ -1,6 +1,9 @@
 //! Tests of invoices that golden scripts cannot show: pages of long lists, files that are not UTF-8, the keys of
 //! recipients, and the shop's pages.
 
+mod catalogue_files;
+mod on_account;
+
 use std::collections::BTreeMap;
 
 use rotunda_router::config::Config;
@@ -41,11 +44,12 @@ async fn sell(router: &TestRouter, number: u32, body: &str) -> String {
 }
 
 /// Imports the catalogue with something in the place of a line of the seller of `lisbon-tides`.
-async fn import_with_seller(router: &TestRouter, lines: &str) {
+async fn import_with_seller(router: &TestRouter, lines: &str) -> Answer {
     let catalogue = NETWORK.replace("series: TIDES", lines);
     let headers = [("authorization", ADMIN)];
     let answer = router.put("/v1/admin/network", &headers, catalogue).await;
     assert_eq!(answer.status, 200, "{}", text(&answer));
+    answer
 }
 
 async fn set_recipient(router: &TestRouter, of: &str, name: &str) -> Answer {
@@ -115,7 +119,8 @@ async fn pages_add_up_to_the_whole() {
 }
 
 /// Tickets at 6 %, two audio guides at 23 %, and a donation; then the guides are refunded and the tickets exchanged.
-async fn sell_and_correct(router: &TestRouter) {
+/// Returns the booking's path.
+async fn sell_and_correct(router: &TestRouter) -> String {
     let mut body: Value = serde_json::from_str(&hold(2)).unwrap();
     let donation = json!({ "good": "donation", "amount": { "amount": 500, "currency": "EUR" } });
     body["goods"] = json!([{ "good": "audio-guide", "quantity": 2 }, donation]);
@@ -124,6 +129,7 @@ async fn sell_and_correct(router: &TestRouter) {
     let line = json!({ "slot": "general@2026-12-02T10:00+00:00", "unit": "adult", "quantity": 3 });
     let exchange = json!({ "lines": [line], "payment": { "method": "card" } });
     post(router, &format!("{booking}/rebook"), 3, &exchange.to_string()).await;
+    booking
 }
 
 #[tokio::test]
@@ -186,6 +192,59 @@ async fn datev_batch_has_gross_amounts_on_an_account_for_each_rate() {
             "28,00 H 10000 4300 2211 TIDES-C000002",
             "42,00 S 10000 4300 2211 TIDES-000002",
             "14,00 S 1460 10000 2211 TIDES-000002",
+        ]
+    );
+}
+
+#[tokio::test]
+async fn datev_numbers_out_of_range_are_named_at_the_import_and_stop_the_export() {
+    let router = TestRouter::with_orders(config()).await;
+    let accounts = "series: TIDES\n      accounts: { datev_consultant: '12', datev_client: '1234567' }";
+    let imported = import_with_seller(&router, accounts).await;
+    let path = format!("{VENUE}/journal?{NOVEMBER}&format=datev");
+    let headers = [("authorization", MANAGER)];
+    let refused = router.request("GET", &path, &headers, String::new()).await;
+    assert_eq!(refused.code(), "accounts_missing");
+    for range in ["datev_consultant (1001 to 9999999)", "datev_client (1 to 99999)"] {
+        assert!(text(&imported).contains(range) && text(&refused).contains(range));
+    }
+}
+
+#[tokio::test]
+async fn xero_gets_one_balanced_journal_for_each_day() {
+    let router = TestRouter::with_orders(config()).await;
+    sell_and_correct(&router).await;
+    router.cluster.advance(24 * 60);
+    sell(&router, 4, &hold(1)).await;
+    let path = format!("{VENUE}/journal?{NOVEMBER}&format=xero");
+    let headers = [("authorization", MANAGER)];
+    let refused = router.request("GET", &path, &headers, String::new()).await;
+    assert!(text(&refused).contains("for: card, donations, sales, takings, tax, xero_tax_rate."));
+    let accounts = "series: TIDES\n      accounts: { card: '612', takings: '615', donations: '260', sales: '200', \
+                    tax_600: '821', xero_tax_rate: No VAT }";
+    import_with_seller(&router, accounts).await;
+    let file = read(&router, &path).await;
+    let mut rows = text(&file).lines();
+    assert!(
+        rows.next()
+            .unwrap()
+            .starts_with("*Narration,*Date,Description,*AccountCode,*TaxRate,*Amount,")
+    );
+    let shown = |row: &'_ str| {
+        row.replace("Rotunda lisbon-tides: ledger lines ", "")
+            .replace(",,,,", "")
+    };
+    assert_eq!(
+        rows.map(shown).collect::<Vec<_>>(),
+        [
+            "1 to 3,22 Nov 2026,takings,615,No VAT,-8.00",
+            "1 to 3,22 Nov 2026,sales 6%,200,No VAT,-39.62",
+            "1 to 3,22 Nov 2026,tax 6%,821,No VAT,-2.38",
+            "1 to 3,22 Nov 2026,card,612,No VAT,55.00",
+            "1 to 3,22 Nov 2026,donations,260,No VAT,-5.00",
+            "4 to 4,23 Nov 2026,sales 6%,200,No VAT,-13.21",
+            "4 to 4,23 Nov 2026,tax 6%,821,No VAT,-0.79",
+            "4 to 4,23 Nov 2026,card,612,No VAT,14.00",
         ]
     );
 }

@@ -16,7 +16,7 @@ pub(crate) struct InvoicesArguments {
 pub(crate) enum InvoicesCommand {
     /// List the invoices and credit notes of some days.
     List(ListArguments),
-    /// Save an invoice or a credit note as a PDF file.
+    /// Save an invoice or a credit note as a PDF or XRechnung file.
     Get(GetArguments),
 }
 
@@ -64,7 +64,10 @@ pub(crate) struct GetArguments {
     /// en, de, es, fr, pt, ja or ar [default: the buyer's, else the venue's]
     #[arg(long, value_name = "TAG")]
     pub(crate) language: Option<String>,
-    /// The file to write; it is replaced if it exists [default: NUMBER.pdf]
+    /// Save the XRechnung (XML) instead of the PDF.
+    #[arg(long)]
+    pub(crate) xml: bool,
+    /// The file to write; it is replaced if it exists [default: NUMBER.pdf or NUMBER.xml]
     #[arg(long, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
@@ -83,6 +86,8 @@ pub(crate) enum JournalFormat {
     Datev,
     /// A journal for hledger.
     Hledger,
+    /// The sums of each day, for Xero's import of manual journals.
+    Xero,
 }
 
 #[derive(Args, Debug)]

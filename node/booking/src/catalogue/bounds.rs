@@ -93,6 +93,8 @@ pub const MAX_VALID_MONTHS: i64 = 1_200;
 pub const MAX_INVOICE_TEXT: usize = 500;
 /// Length of the series of invoices, in characters. The longest venue id fits.
 pub const MAX_SERIES: usize = 64;
+/// Days until an invoice is due.
+pub const MAX_PAYMENT_DAYS: i64 = 366;
 /// Accounts of a seller.
 pub const MAX_ACCOUNTS: usize = 50;
 /// Length of an account's number, in characters.

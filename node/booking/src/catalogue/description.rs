@@ -10,6 +10,7 @@
 
 #![allow(missing_docs, reason = "some types have no description in the OpenAPI document")]
 
+mod basis_points;
 mod translations;
 
 use std::collections::BTreeMap;
@@ -17,6 +18,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer};
 use utoipa::ToSchema;
 
+pub use self::basis_points::BasisPoints;
 pub use self::translations::TranslationDescription;
 use self::translations::{BundleTranslation, PriceRuleTranslation, Translation, VenueTranslation, by_language};
 
@@ -93,6 +95,22 @@ pub struct SellerDescription {
     #[serde(default, deserialize_with = "pairs")]
     #[schema(value_type = BTreeMap<String, String>)]
     pub accounts: Vec<(String, String)>,
+    /// The postcode that `address` contains. For XRechnung.
+    pub postcode: Option<String>,
+    /// The city that `address` contains. For XRechnung.
+    pub city: Option<String>,
+    /// The country, as a code of ISO 3166-1. For XRechnung.
+    #[schema(example = "DE")]
+    pub country: Option<String>,
+    /// Telephone number for questions about invoices. For XRechnung.
+    pub phone: Option<String>,
+    /// The bank account to which open amounts are transferred.
+    pub iban: Option<String>,
+    /// Days from an invoice until its open amount is due, 0 to 366. Default: invoices have no due date.
+    pub payment_days: Option<i64>,
+    /// `line`: the tax of each line is rounded. `rate`: the tax of a document is rounded once for each rate. Default:
+    /// `rate` for prices in JPY, otherwise `line`.
+    pub tax_rounding: Option<String>,
 }
 
 /// Links to legal texts, as `http` or `https` URLs.
@@ -155,8 +173,9 @@ pub struct VenueDescription {
     pub time_zone: String,
     /// ISO 4217 code, for example `EUR`.
     pub currency: String,
-    /// Tax rate in hundredths of a percent. Prices include the tax.
-    pub tax_basis_points: i64,
+    /// Tax rate in hundredths of a percent, with at most two decimals: 887.5 is 8.875 %. Prices include the tax.
+    #[schema(value_type = f64)]
+    pub tax_basis_points: BasisPoints,
     /// Maximum number of people in the building at once, over all products.
     pub building_capacity: i64,
     /// Whether the gates scan visitors who leave. If `false`, visitors with a ticket for re-entry may come back without
@@ -221,7 +240,8 @@ pub struct GoodDescription {
     #[serde(default)]
     pub suggested: Vec<i64>,
     /// Tax rate in hundredths of a percent. Default: the venue's for an item, 0 for a donation. A gift card has none.
-    pub tax_basis_points: Option<i64>,
+    #[schema(value_type = Option<f64>)]
+    pub tax_basis_points: Option<BasisPoints>,
     /// Maximum quantity in one booking. Default: 20.
     pub max_quantity: Option<i64>,
     /// Whether visitors can buy it themselves. If `false`, only staff sell it. Default: `true`.
@@ -292,7 +312,8 @@ pub struct ProductDescription {
     /// The ticket types.
     pub units: Vec<UnitDescription>,
     /// Tax rate in hundredths of a percent. Default: the venue's.
-    pub tax_basis_points: Option<i64>,
+    #[schema(value_type = Option<f64>)]
+    pub tax_basis_points: Option<BasisPoints>,
     /// Price rules, at most 50. All that match a slot add up.
     #[serde(default)]
     pub price_rules: Vec<PriceRuleDescription>,

@@ -9,7 +9,8 @@
 //! Version 3 appends descriptions, translations, the venue's language, and the names of units. Version 4 appends the
 //! settings that came with version 2 of the booking rules. Version 5 appends the settings for orders and the bundles,
 //! version 6 the storefront, version 7 the translations of the city and of the bundles' names, and version 8 price
-//! rules, the products' tax rates, goods and the seller; these four came with version 3 of the rules. A definition is
+//! rules, the products' tax rates, goods and the seller; these four came with version 3 of the rules. Version 9 appends
+//! the seller's billing settings and permits fine tax rates; it came with version 4 of the rules. A definition is
 //! always written in the oldest version that can represent it. Its revision therefore stays the same in slot plans and
 //! rows, whichever binary encodes it, and older binaries can read it.
 
@@ -18,7 +19,7 @@ mod sales;
 mod storefront;
 
 use self::names::{has_translated_names, put_translated_names, read_translated_names};
-use self::sales::{has_sales_settings, put_sales_settings, read_sales_settings};
+use self::sales::{has_sales_settings, put_billing, put_sales_settings, read_billing, read_sales_settings};
 use self::storefront::{put_storefront, read_storefront};
 use super::bounds::{DEFAULT_BOOK_AHEAD_DAYS, DEFAULT_VOID_MINUTES};
 use super::{
@@ -28,7 +29,10 @@ use super::{
 use crate::time::{ServiceDay, Timestamp};
 
 /// Newest version of the encoding. A binary reads every version from [`PLAIN_VERSION`] to this one.
-pub const VENUE_VERSION: u8 = 8;
+pub const VENUE_VERSION: u8 = 9;
+
+/// Version for venues with pricing, goods or a seller, but without billing settings and fine tax rates.
+pub const SALES_VERSION: u8 = 8;
 
 /// Version for venues with translations of the city or of the bundles' names, but without the settings of version 8.
 pub const NAMES_VERSION: u8 = 7;
@@ -122,14 +126,19 @@ pub fn encode_venue(venue: &VenueDefinition, out: &mut Vec<u8>) {
     if version > NAMES_VERSION {
         put_sales_settings(venue, out);
     }
+    if let Some(seller) = venue.seller.as_ref().filter(|_| version > SALES_VERSION) {
+        put_billing(&seller.billing, out);
+    }
 }
 
 /// The oldest version that can represent the definition.
 fn version_of(venue: &VenueDefinition) -> u8 {
     let has_default_window = |product: &ProductDefinition| product.book_ahead_days == DEFAULT_BOOK_AHEAD_DAYS;
     let has_settings = venue.exits_scanned.is_some() || venue.void_minutes != DEFAULT_VOID_MINUTES;
-    if has_sales_settings(venue) {
+    if venue.has_billing_settings() {
         VENUE_VERSION
+    } else if has_sales_settings(venue) {
+        SALES_VERSION
     } else if has_translated_names(venue) {
         NAMES_VERSION
     } else if venue.storefront != Storefront::default() {
@@ -211,6 +220,9 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
     }
     if found > NAMES_VERSION {
         read_sales_settings(&mut reader, &mut venue)?;
+    }
+    if let Some(seller) = venue.seller.as_mut().filter(|_| found > SALES_VERSION) {
+        seller.billing = read_billing(&mut reader)?;
     }
     if version_of(&venue) != found {
         return Err(reader.invalid("version"));

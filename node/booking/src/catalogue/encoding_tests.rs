@@ -471,8 +471,8 @@ fn the_encoding_of_version_5_does_not_change() {
 #[test]
 fn a_venue_of_an_unknown_version_is_refused() {
     assert_eq!(
-        decode_venue(&[9, 0, 0]),
-        Err(CatalogueDecodeError::Version { found: 9 })
+        decode_venue(&[10, 0, 0]),
+        Err(CatalogueDecodeError::Version { found: 10 })
     );
     // Version 1 was only written before the first release. Such data no longer exists anywhere.
     assert_eq!(

@@ -26,8 +26,8 @@ use std::collections::BTreeMap;
 use self::fields::Report;
 use super::bounds::{
     DEFAULT_CHECKOUT_MINUTES, DEFAULT_HOLD_MINUTES, DEFAULT_MAX_UNITS_PER_BOOKING, DEFAULT_VOID_MINUTES, MAX_BUNDLES,
-    MAX_CAPACITY, MAX_CHECKOUT_MINUTES, MAX_CLOSED, MAX_HOLD_MINUTES, MAX_PRODUCTS, MAX_TAX_BASIS_POINTS,
-    MAX_UNITS_PER_BOOKING, MAX_VENUE_BYTES, MAX_VENUES, MAX_VOID_MINUTES,
+    MAX_CAPACITY, MAX_CHECKOUT_MINUTES, MAX_CLOSED, MAX_HOLD_MINUTES, MAX_PRODUCTS, MAX_UNITS_PER_BOOKING,
+    MAX_VENUE_BYTES, MAX_VENUES, MAX_VOID_MINUTES,
 };
 use super::encoding::encode_venue;
 use super::{
@@ -157,11 +157,7 @@ fn venue(at: &str, venue: &VenueDescription, defaults: &Defaults, report: &mut R
         );
     }
     let currency_digits = currency(&format!("{at}/currency"), &venue.currency, report);
-    let tax_basis_points = report.number(
-        format!("{at}/tax_basis_points"),
-        venue.tax_basis_points,
-        0..=MAX_TAX_BASIS_POINTS,
-    );
+    let tax_basis_points = report.tax_rate(format!("{at}/tax_basis_points"), venue.tax_basis_points);
     let building_capacity = report.number(
         format!("{at}/building_capacity"),
         venue.building_capacity,

@@ -1,7 +1,9 @@
 //! The layout of a venue's definition within commands and rows, and the version of the rules that it needs.
 
 use crate::catalogue::VenueDefinition;
-use crate::catalogue::encoding::{SETTINGS_VERSION, TEXTS_VERSION, VENUE_VERSION, decode_venue, encode_venue};
+use crate::catalogue::encoding::{
+    SALES_VERSION, SETTINGS_VERSION, TEXTS_VERSION, VENUE_VERSION, decode_venue, encode_venue,
+};
 use crate::codec::CodecError;
 use crate::codec::wire::{Layout, Reader, Wire, Writer};
 use crate::command::Rules;
@@ -10,14 +12,15 @@ use crate::command::Rules;
 const fn rules_for(encoding: u8) -> Rules {
     const {
         assert!(
-            VENUE_VERSION == 8,
+            VENUE_VERSION == 9,
             "state here which rules the new encoding of venues needs"
         )
     };
     match encoding {
         ..=TEXTS_VERSION => Rules::V1,
         SETTINGS_VERSION => Rules::V2,
-        _ => Rules::V3,
+        _ if encoding <= SALES_VERSION => Rules::V3,
+        _ => Rules::V4,
     }
 }
 

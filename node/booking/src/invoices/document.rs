@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::catalogue::tax_rate;
 use crate::codec::wire::Wire;
 use crate::command::Channel;
 use crate::ids::VenueNo;
@@ -98,7 +99,9 @@ impl Document {
             }
         }
         let sum = |(basis_points, (net, tax))| TaxSum { basis_points, net, tax };
-        sums.into_iter().map(sum).collect()
+        let mut sums: Vec<TaxSum> = sums.into_iter().map(sum).collect();
+        sums.sort_by_key(|sum| tax_rate::millionths(sum.basis_points));
+        sums
     }
 
     /// The edition of the catalogue that has the names of the lines. A credit note uses the names on its invoice.
@@ -180,7 +183,7 @@ pub struct DocumentLine {
     pub total: i64,
     /// Tax contained in `total`.
     pub tax: i64,
-    /// The tax rate. `None` outside the tax: for a gift card, and for a donation without a rate.
+    /// The [`tax_rate`]. `None` outside the tax: for a gift card, and for a donation without a rate.
     pub tax_basis_points: Option<u32>,
 }
 
@@ -209,6 +212,6 @@ pub struct TaxSum {
     pub basis_points: u32,
     /// The amount without tax.
     pub net: i64,
-    /// The tax: the sum of the lines' taxes, each of which is rounded.
+    /// The tax: the sum of the lines' taxes.
     pub tax: i64,
 }

@@ -1,6 +1,6 @@
 //! Queries about documents, and their answers.
 
-use super::Document;
+use super::{Correction, Document};
 use crate::catalogue::VenueDefinition;
 use crate::codec::wire::Wire;
 use crate::ids::VenueNo;
@@ -66,6 +66,12 @@ pub enum DocumentQuery {
         /// Only bookings with a higher sequence number.
         after: u64,
     },
+    /// Like [`DocumentQuery::Recipient`], with its last correction. Needs version 4 of the rules.
+    #[wire(60)]
+    CorrectedRecipient {
+        /// The booking's sequence number.
+        booking: u64,
+    },
 }
 
 /// The answer to a [`DocumentQuery`].
@@ -88,6 +94,9 @@ pub enum DocumentAnswer {
         /// Where the next page begins; `None` on the last page.
         next: Option<u64>,
     },
+    /// Like [`DocumentAnswer::Recipient`], with the last correction if there was one.
+    #[wire(60)]
+    CorrectedRecipient(Option<Contact>, Option<Correction>),
 }
 
 /// Documents, with the editions of the catalogue that they refer to.

@@ -5,6 +5,8 @@
 //! - Reversed items make a credit note for the invoice that has them, even if the venue no longer has a seller. Items
 //!   that were sold without an invoice have nothing to correct, so they make no credit note.
 //! - An exchange makes both, the credit note first.
+//!
+//! The ledger line has the taxes of its documents, so `post` asks for [`Items`] first, and calls [`issue`] last.
 
 use rotunda_booking::catalogue::{GoodKind, Seller};
 use rotunda_booking::command::Rules;
@@ -12,7 +14,8 @@ use rotunda_booking::ids::VenueNo;
 use rotunda_booking::invoices::{Corrected, Document, DocumentKind, DocumentLine, LineKind, Settled};
 use rotunda_booking::money::contained_tax;
 
-use super::rows::{BookingDocuments, DocumentCounters, document_key, edition_key};
+use super::rounding;
+use super::rows::{BookingDocuments, DocumentCounters, TaxBalances, document_key, edition_key};
 use crate::bookings::{Record, RecordId};
 use crate::catalogue::Catalogue;
 use crate::ledger::{Article, BookingPosting, SaleItem};
@@ -33,38 +36,88 @@ struct Draft {
     lines: Vec<DocumentLine>,
 }
 
-/// Issues the documents of the venue's newest ledger line. A sale at a venue without a seller reads no row here.
+/// The items of a posting as its documents will print them.
+pub(crate) struct Items {
+    index: BookingDocuments,
+    /// The sum of all reversed items, also of those that no invoice has.
+    reversed: i64,
+    credit_notes: Vec<Draft>,
+    sold: Vec<DocumentLine>,
+    is_rounded_by_rate: bool,
+}
+
+impl Items {
+    /// `None` if the posting has no documents. A sale at a venue without a seller reads no row here.
+    pub(crate) fn of(
+        transaction: &mut Transaction<'_>,
+        venue: VenueNo,
+        posting: &BookingPosting<'_>,
+    ) -> Result<Option<Self>, CommandError> {
+        if transaction.rules < Rules::V3 {
+            return Ok(None);
+        }
+        let catalogue = &*transaction.known_catalogue(venue)?;
+        let seq = posting.booking;
+        let booking = RecordId { venue, seq };
+        // A booking is sold once, so one that reverses nothing has no documents yet.
+        let known = match posting.reversed {
+            [] => None,
+            _ => transaction.row::<BookingDocuments>(booking)?.cloned(),
+        };
+        if known.is_none() && catalogue.definition.seller.is_none() {
+            return Ok(None);
+        }
+        let index = known.unwrap_or_default();
+        // The ledger line has the reversed items first.
+        let items = (0u16..).zip(posting.reversed.iter().chain(posting.sold));
+        let mut reversed: Vec<DocumentLine> = items.map(|(item, sold)| line(catalogue, item, sold)).collect();
+        let mut items = Self {
+            sold: reversed.split_off(posting.reversed.len()),
+            reversed: sum(&reversed),
+            credit_notes: credit_notes(&index, reversed),
+            index,
+            is_rounded_by_rate: transaction.rules >= Rules::V4 && rounding::is_by_rate(&catalogue.definition),
+        };
+        if items.is_rounded_by_rate {
+            rounding::round_invoice(&mut items.sold);
+        }
+        // Only version 4 of the rules opens balances.
+        for Draft { corrects, lines } in &mut items.credit_notes {
+            if let Some(invoice) = corrects
+                && transaction.row::<TaxBalances>(booking)?.is_some()
+                && let Some(balances) = transaction.row_mut::<TaxBalances>(booking)?
+            {
+                balances.credit(&invoice.number, lines);
+            }
+        }
+        Ok(Some(items))
+    }
+
+    /// The tax that a document shows for the ledger line's item with this index.
+    pub(crate) fn tax(&self, item: u16) -> Option<i64> {
+        let credited = self.credit_notes.iter().flat_map(|draft| &draft.lines);
+        let line = credited.chain(&self.sold).find(|line| line.item == item)?;
+        Some(line.tax)
+    }
+}
+
+/// Issues the documents of the venue's newest ledger line.
 pub(crate) fn issue(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
     posting: &BookingPosting<'_>,
+    items: Items,
 ) -> Result<(), CommandError> {
-    if transaction.rules < Rules::V3 {
-        return Ok(());
-    }
     let catalogue = &*transaction.known_catalogue(venue)?;
-    let has_seller = catalogue.definition.seller.is_some();
     let seq = posting.booking;
     let posted = &PostedLine {
         number: transaction.counters(venue).next_journal - 1,
         booking: RecordId { venue, seq },
         posting,
     };
-    // A booking is sold once, so one that reverses nothing has no documents yet.
-    let known = match posting.reversed {
-        [] => None,
-        _ => transaction.row::<BookingDocuments>(posted.booking)?.cloned(),
-    };
-    if known.is_none() && !has_seller {
-        return Ok(());
-    }
-    let mut index = known.unwrap_or_default();
-    // The ledger line has the reversed items first.
-    let items = (0u16..).zip(posting.reversed.iter().chain(posting.sold));
-    let mut reversed: Vec<DocumentLine> = items.map(|(item, sold)| line(catalogue, item, sold)).collect();
-    let sold = reversed.split_off(posting.reversed.len());
-    let [mut refund, mut payment] = settlements(posting, sum(&reversed), sum(&sold));
-    for draft in credit_notes(&index, reversed) {
+    let (mut index, sold) = (items.index, items.sold);
+    let [mut refund, mut payment] = settlements(posting, items.reversed, sum(&sold));
+    for draft in items.credit_notes {
         let document = write(transaction, catalogue, posted, draft, &mut refund)?;
         index.positions.push(document.position);
     }
@@ -78,6 +131,10 @@ pub(crate) fn issue(
         };
         let document = write(transaction, catalogue, posted, draft, &mut payment)?;
         index.positions.push(document.position);
+        if items.is_rounded_by_rate {
+            let balances = transaction.row_mut::<TaxBalances>(posted.booking)?;
+            balances.get_or_insert_default().open(&document.number, &document.lines);
+        }
         invoice = Some(Corrected {
             number: document.number,
             at: document.at,

@@ -15,7 +15,7 @@ use rotunda_booking::ledger::Account;
 use rotunda_booking::query::Answer;
 use rotunda_booking::time::Timestamp;
 
-use super::rows::{BookingDocuments, DocumentCounters, RecipientRow, document_key, edition_key};
+use super::rows::{BookingDocuments, DocumentCounters, RecipientHistory, RecipientRow, document_key, edition_key};
 use crate::bookings::{Record, RecordId};
 use crate::catalogue::VenueRow;
 use crate::keys::{self, Key, Table};
@@ -52,6 +52,10 @@ pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &DocumentQuery)
         DocumentQuery::Recipient { booking } => {
             DocumentAnswer::Recipient(read_row::<RecipientRow>(rows, id(*booking))?.and_then(|row| row.sealed))
         }
+        DocumentQuery::CorrectedRecipient { booking } => DocumentAnswer::CorrectedRecipient(
+            read_row::<RecipientRow>(rows, id(*booking))?.and_then(|row| row.sealed),
+            read_row::<RecipientHistory>(rows, id(*booking))?.and_then(|history| history.correction),
+        ),
         DocumentQuery::Recipients { after } => recipients(rows, id(after.saturating_add(1)))?,
     };
     Ok(Some(Answer::Documents(Box::new(answer))))

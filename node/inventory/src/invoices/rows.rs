@@ -1,9 +1,9 @@
-//! The rows of documents. Documents and editions are appended and never read by a command. The three kinds of rows
+//! The rows of documents. Documents and editions are appended and never read by a command. The other rows
 //! here are cached, so issuing a document reads no row that may be unwritten.
 
 use rotunda_booking::codec::wire::Wire;
 use rotunda_booking::ids::VenueNo;
-use rotunda_booking::invoices::{Corrected, DocumentKind};
+use rotunda_booking::invoices::{Corrected, Correction, DocumentKind};
 use rotunda_booking::orders::Contact;
 
 use crate::bookings::RecordId;
@@ -92,5 +92,48 @@ impl Row for RecipientRow {
 
     fn is_empty_row(&self) -> bool {
         *self == Self::default()
+    }
+}
+
+/// The changes of a [`RecipientRow`], from version 4 of the rules on. The row exists once there has been a recipient.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
+pub(crate) struct RecipientHistory {
+    /// How often the buyer has set the recipient before the sale.
+    pub(super) changes_before_sale: u8,
+    /// The newest correction.
+    pub(super) correction: Option<Correction>,
+}
+
+impl Row for RecipientHistory {
+    type Id = RecordId;
+
+    fn key(id: RecordId) -> Key {
+        Key::numbered(Table::RecipientHistory, id.venue, id.seq)
+    }
+}
+
+/// What credit notes have left of a booking's invoices that round their tax once for each rate. It has no empty balances.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
+pub(crate) struct TaxBalances(pub(crate) Vec<TaxBalance>);
+
+/// What is left of one rate of an invoice.
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
+pub(crate) struct TaxBalance {
+    /// The invoice's printed number.
+    pub(super) invoice: String,
+    pub(crate) rate: u32,
+    /// Tax included.
+    pub(crate) total: i64,
+}
+
+impl Row for TaxBalances {
+    type Id = RecordId;
+
+    fn key(id: RecordId) -> Key {
+        Key::numbered(Table::TaxBalances, id.venue, id.seq)
+    }
+
+    fn is_empty_row(&self) -> bool {
+        self.0.is_empty()
     }
 }

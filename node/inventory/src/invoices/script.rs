@@ -1,19 +1,19 @@
 //! Lines of scripts about invoices and credit notes.
 //!
 //! ```text
-//! seller TIDES (or none) [tax_id=PT1]      in a definition: the venue has a seller with this series
+//! seller TIDES (or none) [tax_id=PT1] [rounding=rate]      in a definition: a seller with this series
 //! documents? [from=09:00] [to=10:00] [limit=2]     all pages; `...` separates them
 //! documents? b1, document? TIDES-000001    those of a booking; one by its number
 //! journal? [from=09:00] [limit=2]          ledger lines with the numbers of their documents
 //! document-rows                            the stored bytes, except those of editions
-//! recipient b1 set|rekey NAME, recipient b1 erase, recipient? b1, recipients?
+//! recipient b1 set|rekey NAME, recipient b1 erase, recipient? b1, recipients?, correction? b1
 //! ```
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use std::fmt::Write as _;
 
-use rotunda_booking::catalogue::Seller;
+use rotunda_booking::catalogue::{Billing, Seller, TaxRounding};
 use rotunda_booking::codec::{decode_answer, decode_query, encode_answer, encode_query};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::invoices::{DocumentAnswer, DocumentPage, DocumentQuery, RecipientChange};
@@ -55,6 +55,12 @@ impl World {
                     name: format!("{series} Ltd"),
                     series: (*series).to_owned(),
                     tax_id: option("tax_id").unwrap_or("PT1").to_owned(),
+                    billing: Billing {
+                        tax_rounding: TaxRounding::ALL
+                            .into_iter()
+                            .find(|way| option("rounding") == Some(way.as_str())),
+                        ..Billing::default()
+                    },
                     ..Seller::default()
                 });
                 return true;
@@ -92,6 +98,9 @@ impl World {
                 limit,
             },
             ("recipient?", Some(name)) => DocumentQuery::Recipient {
+                booking: self.booking(name).seq,
+            },
+            ("correction?", Some(name)) => DocumentQuery::CorrectedRecipient {
                 booking: self.booking(name).seq,
             },
             ("recipients?", _) => DocumentQuery::Recipients { after: 0 },
@@ -138,6 +147,11 @@ fn show(output: &mut String, answer: DocumentAnswer) -> Option<u64> {
         }
         DocumentAnswer::Recipient(sealed) => {
             writeln!(output, "{}", sealed.as_ref().map_or("no recipient".to_owned(), opened)).unwrap();
+            None
+        }
+        DocumentAnswer::CorrectedRecipient(_, correction) => {
+            let shown = correction.map(|last| format!("correction {} at {}", last.number, last.at.to_rfc3339(0)));
+            writeln!(output, "{}", shown.as_deref().unwrap_or("no correction")).unwrap();
             None
         }
         DocumentAnswer::Recipients { recipients, .. } => {

@@ -134,6 +134,7 @@ pub(crate) fn post(
     venue: VenueNo,
     posted: &BookingPosting<'_>,
 ) -> Result<(), CommandError> {
+    let documents = crate::invoices::Items::of(transaction, venue, posted)?;
     let reversed = posted.reversed.iter().map(|line| (-1, line));
     let lines = reversed.chain(posted.sold.iter().map(|line| (1, line)));
     let count = posted.reversed.len() + posted.sold.len();
@@ -144,17 +145,18 @@ pub(crate) fn post(
         if let Article::Visit { places: taken, .. } = line.article {
             places += sign * i64::from(taken);
         }
+        let tax = documents.as_ref().and_then(|all| all.tax(number)).unwrap_or(line.tax);
         items.push(Item {
             product: line.product,
             unit: line.unit,
             quantity: sign * i64::from(line.quantity),
             total: sign * line.total,
-            tax: sign * line.tax,
+            tax: sign * tax,
         });
         let amounts = [
             (posted.money, line.total),
-            (line.account(), -(line.total - line.tax)),
-            (Account::Tax, -line.tax),
+            (line.account(), -(line.total - tax)),
+            (Account::Tax, -tax),
         ];
         let amounts = amounts.into_iter().filter(|(_, amount)| *amount != 0);
         postings.extend(amounts.map(|(account, amount)| Posting {
@@ -183,7 +185,9 @@ pub(crate) fn post(
         hash: [0; 32],
     };
     append(transaction, venue, entry)?;
-    crate::invoices::issue(transaction, venue, posted)
+    documents.map_or(Ok(()), |items| {
+        crate::invoices::issue(transaction, venue, posted, items)
+    })
 }
 
 /// Posts the result of counting a drawer: `difference` is the surplus, or (negative) the shortage.

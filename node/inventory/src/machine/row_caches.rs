@@ -16,7 +16,7 @@ use super::hash::StateHash;
 use super::transaction::Transaction;
 use crate::admission::{DeviceScan, Footfall, FootfallId, ProductFootfall, ScanHistory, VoidTickets};
 use crate::drawers::Drawer;
-use crate::invoices::{BookingDocuments, DocumentCounters, RecipientRow};
+use crate::invoices::{BookingDocuments, DocumentCounters, RecipientHistory, RecipientRow, TaxBalances};
 use crate::keys::{self, Key, Table};
 use crate::orders::{ContactRevision, ContactRow, TaskRow};
 use crate::owed::LinesRead;
@@ -51,6 +51,8 @@ pub(crate) struct RowCaches {
     document_counters: Cache<DocumentCounters>,
     booking_documents: Cache<BookingDocuments>,
     recipients: Cache<RecipientRow>,
+    recipient_histories: Cache<RecipientHistory>,
+    tax_balances: Cache<TaxBalances>,
     tasks: Cache<TaskRow>,
     visits: Cache<VisitRow>,
     progress: Cache<Progress>,
@@ -111,6 +113,8 @@ cached_rows! {
     DocumentCounters document_counters KEPT;
     BookingDocuments booking_documents KEPT;
     RecipientRow recipients KEPT;
+    RecipientHistory recipient_histories KEPT;
+    TaxBalances tax_balances KEPT;
     TaskRow tasks KEPT;
     VisitRow visits KEPT;
     Progress progress KEPT;

@@ -9,14 +9,16 @@ use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::codec::decode_reply;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::ledger::{Account, Reason, chain};
+use rotunda_booking::money::contained_tax;
 use rotunda_booking::outcome::{BookingStatus, Outcome};
 use rotunda_booking::relay::{RelayOutcome, SubscriptionId};
 use rotunda_booking::time::Timestamp;
 
 use crate::admission::{Footfall, ScanHistory, VoidTickets};
-use crate::bookings::{Booking, DeadlineRow, Line, Record};
+use crate::bookings::{Booking, DeadlineRow, Line, Record, RecordId};
 use crate::catalogue::{CatalogueRow, VenueRow};
 use crate::idempotency::{archive, key_hash};
+use crate::invoices::TaxBalances;
 use crate::keys::{self, Key, Table, deadline_of, venue_of};
 use crate::ledger::JournalEntry;
 use crate::machine::Counters;
@@ -49,6 +51,13 @@ pub(super) fn table<T: Row>(rows: &MapRows, table: Table) -> Vec<(Vec<u8>, T)> {
     })
     .unwrap();
     decoded
+}
+
+/// The tax that is left of a booking whose invoices all round once for each rate.
+fn tax_by_rate(rows: &MapRows, venue: u32, seq: u64) -> Option<i64> {
+    let venue = VenueNo(venue);
+    let balances = crate::values::read_row::<TaxBalances>(rows, RecordId { venue, seq }).unwrap()?;
+    Some(balances.0.iter().map(|left| contained_tax(left.total, left.rate)).sum())
 }
 
 fn product_of(key: &[u8]) -> u16 {
@@ -417,8 +426,10 @@ fn check_ledger(rows: &MapRows) {
         let sold = match booking.status {
             BookingStatus::Confirmed => (
                 booking.total(),
-                booking.remaining_lines().map(|(_, line)| line.tax).sum::<i64>()
-                    + booking.remaining_goods().map(|(_, good)| good.tax).sum::<i64>(),
+                tax_by_rate(rows, venue, seq).unwrap_or_else(|| {
+                    booking.remaining_lines().map(|(_, line)| line.tax).sum::<i64>()
+                        + booking.remaining_goods().map(|(_, good)| good.tax).sum::<i64>()
+                }),
                 booking
                     .remaining_lines()
                     .map(|(_, line)| i64::from(line.places()))

@@ -98,17 +98,22 @@ impl Layout<'_> {
     pub(super) fn lines_and_total(&mut self) {
         let (lines, words) = (&self.document.lines, self.words);
         let has_discounts = lines.iter().any(|line| line.discount != 0);
-        let mut heads = vec!["document-description", "document-quantity", "document-unit-price"];
+        let mut heads = vec!["document-description", "document-quantity"];
+        let shows_net = self.document.shows_net_prices;
+        heads.extend(shows_net.then_some("document-net-unit-price"));
+        heads.push("document-unit-price");
         heads.extend(has_discounts.then_some("document-discount"));
         heads.extend(["document-tax", "document-amount"]);
         let heads: Vec<_> = heads.into_iter().map(|id| words.text(id)).collect();
         let numbers = |line: &Line| {
-            let mut numbers = vec![line.quantity.to_string(), words.money(line.unit_price)];
+            let mut numbers = vec![line.quantity.to_string()];
+            numbers.extend(shows_net.then(|| words.money(line.net(line.unit_price))));
+            numbers.push(words.money(line.unit_price));
             numbers.extend(has_discounts.then(|| match line.discount {
                 0 => String::new(),
                 discount => words.money(discount.saturating_neg()),
             }));
-            numbers.extend([words.rate(line.tax_basis_points), words.money(line.total)]);
+            numbers.extend([words.rate(line.tax_rate), words.money(line.total)]);
             numbers
         };
         let numbers: Vec<_> = lines.iter().map(numbers).collect();
@@ -176,9 +181,9 @@ impl Layout<'_> {
         // The name, net amount and tax of each row.
         let mut sums = Vec::new();
         for sum in &document.taxes {
-            sums.push((self.language.percent(sum.basis_points), sum.net, Some(sum.tax)));
+            sums.push((self.language.percent(sum.rate), sum.net, Some(sum.tax)));
         }
-        let outside = document.lines.iter().filter(|line| line.tax_basis_points.is_none());
+        let outside = document.lines.iter().filter(|line| line.tax_rate.is_none());
         if let Some(amount) = outside.map(|line| line.total).reduce(i64::saturating_add) {
             sums.push((words.text("document-outside-tax"), amount, None));
         }

@@ -1,10 +1,10 @@
 //! What a document says.
 
-use rotunda_documents::{Document, Method, Payment};
+use rotunda_documents::{Document, Method, Payment, Place, Revision, unprintable};
 use rotunda_languages::LANGUAGES;
 
 use crate::samples::{credit_note, invoice};
-use crate::{printed, rows};
+use crate::{A4, assert_tidy, printed, rows};
 
 #[track_caller]
 fn assert_rows(document: &Document, tag: &str, expected: &[&str]) {
@@ -85,7 +85,7 @@ fn note_on_zero_tax_needs_a_rate_of_zero() {
     let mut document = invoice("en", 5);
     document.seller.tax_note = Some("Exempt as a cultural service.".to_owned());
     assert!(!says(&document, "en", "Exempt"));
-    document.taxes[0].basis_points = 0;
+    document.taxes[0].rate = 0;
     assert!(says(&document, "en", "Exempt as a cultural service."));
 }
 
@@ -121,4 +121,81 @@ fn every_way_of_paying_has_its_own_words_in_every_language() {
         // An offset is the same in both directions.
         assert_eq!(found.len(), 2 * payments.len() - 1, "{found:#?}");
     }
+}
+
+fn corrected_invoice_on_account(tag: &str) -> Document {
+    let mut document = invoice(tag, 5);
+    let date = jiff::civil::date(2027, 1, 27);
+    (document.shows_net_prices, document.due) = (true, Some(date));
+    document.revision = Some(Revision { number: 2, date });
+    document.payments[0].method = Method::Owed;
+    document.seller.iban = Some("DE89370400440532013000".to_owned());
+    document.recipient.as_mut().unwrap().reference = Some("04011000-12345-03".to_owned());
+    document
+}
+
+#[test]
+fn invoice_on_account_has_net_prices_terms_and_the_buyers_reference() {
+    let mut document = corrected_invoice_on_account("en");
+    document.lines[2].tax_rate = Some(88_750);
+    let expected = [
+        "Your reference: 04011000-12345-03",
+        "The amount due is payable by 27 January 2027.",
+        "Please transfer it to IBAN DE89 3704 0044 0532 0130 00, quoting the number above.",
+        "Description | Qty | Net price | Unit price | Discount | Tax | Amount",
+        "General admission | 2 | €12.84 | €14.00 | −€2.80 | 9% | €25.20",
+        "Lighthouse tour | 2 | €8.73 | €9.50 | 8.875% | €19.00",
+    ];
+    assert_rows(&document, "en", &expected);
+    document.payments[0].method = Method::Card;
+    assert!(!says(&document, "en", "transfer"));
+}
+
+#[test]
+fn document_with_another_recipient_is_marked_in_every_language() {
+    let document = corrected_invoice_on_account("en");
+    assert_rows(&document, "en", &["Invoice (corrected)"]);
+    assert!(says(&document, "en", "Correction 2 of 27 January 2027"));
+    for language in &LANGUAGES {
+        let lines = printed(&corrected_invoice_on_account(language.tag), language.tag);
+        assert_tidy(&lines, A4);
+        assert!(!rows(&lines).concat().contains("document-"));
+    }
+}
+
+#[test]
+fn place_is_added_to_an_address_once_and_in_the_order_of_its_country() {
+    let place = |parts: [&str; 3]| {
+        let [postcode, city, country] = parts.map(|part| (!part.is_empty()).then(|| part.to_owned()));
+        Place {
+            postcode,
+            city,
+            country,
+        }
+    };
+    for (parts, lines, whole) in [
+        (["10115", "Berlin", "DE"], "Hof 2", "Hof 2\n10115 Berlin\nDE"),
+        (["10115", "Berlin", "DE"], "Hof 2\n10115 Berlin", "Hof 2\n10115 Berlin"),
+        (["", "Berlin", ""], "Berliner Allee 1", "Berliner Allee 1\nBerlin"),
+        (
+            ["N1 9GU", "London", "GB"],
+            "1 York Way",
+            "1 York Way\nLondon N1 9GU\nGB",
+        ),
+        (
+            ["100-0005", "千代田区", "JP"],
+            "丸の内1-1",
+            "100-0005 千代田区\n丸の内1-1\nJP",
+        ),
+        (["", "", ""], "Hof 2", "Hof 2"),
+    ] {
+        assert_eq!(place(parts).added_to(lines), whole);
+    }
+}
+
+#[test]
+fn characters_without_a_font_are_found() {
+    assert_eq!(unprintable("Łukasz Ελλάδα Київ מוזיאון متحف 博物館 □\n\u{200f}"), None);
+    let found = ["深圳", "A 삼성", "ไทย"].map(unprintable);
+    assert_eq!(found, [Some('圳'), Some('삼'), Some('ไ')]);
 }

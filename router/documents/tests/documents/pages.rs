@@ -128,7 +128,7 @@ fn extreme_numbers_stay_in_their_columns() {
             (line.quantity, line.unit_price, line.discount, line.total) = (u32::MAX, amount, amount, amount);
         }
         let sum = TaxSum {
-            basis_points: u32::MAX,
+            rate: u32::MAX,
             net: amount,
             tax: amount,
         };

@@ -165,7 +165,7 @@ pub(crate) fn invoice(language: &str, lines: usize) -> Document {
         (gift_card, None, 1, 5_000, 0, None),
     ];
     let line = |index: usize| {
-        let (name, detail, quantity, price, discount, tax_basis_points) = kinds[index % kinds.len()];
+        let (name, detail, quantity, price, discount, basis_points) = kinds[index % kinds.len()];
         let day = 1 + (15 + index / kinds.len()) % 28;
         Line {
             name: name.to_owned(),
@@ -174,17 +174,19 @@ pub(crate) fn invoice(language: &str, lines: usize) -> Document {
             quantity,
             unit_price: price * cent,
             discount: discount * cent,
-            tax_basis_points,
+            tax_rate: basis_points.map(|rate| rate * 100),
             total: (i64::from(quantity) * price - discount) * cent,
+            ..Line::default()
         }
     };
     let lines: Vec<_> = (0..lines).map(line).collect();
     let tax_sum = |basis_points: u32| {
-        let of_rate = lines.iter().filter(|line| line.tax_basis_points == Some(basis_points));
+        let of_rate = lines.iter().filter(|line| line.tax_rate == Some(basis_points * 100));
         let gross = of_rate.map(|line| line.total).reduce(|sum, total| sum + total)?;
         let net = (gross * 20_000 / i64::from(10_000 + basis_points) + 1) / 2;
         let tax = gross - net;
-        Some(TaxSum { basis_points, net, tax })
+        let rate = basis_points * 100;
+        Some(TaxSum { rate, net, tax })
     };
     let total = lines.iter().map(|line| line.total).sum();
     let optional = |text: &str| (!text.is_empty()).then(|| text.to_owned());
@@ -200,12 +202,13 @@ pub(crate) fn invoice(language: &str, lines: usize) -> Document {
             register: optional(museum.seller[3]),
             email: optional("accounts@museum.example"),
             footer: optional(museum.seller[4]),
-            tax_note: None,
+            ..Seller::default()
         },
         recipient: Some(Recipient {
             name: museum.recipient[0].to_owned(),
             address: museum.recipient[1].to_owned(),
             tax_id: optional(museum.recipient[2]),
+            ..Recipient::default()
         }),
         reference: optional("TIDES-7QK2-M9"),
         currency: currency.to_owned(),
@@ -259,13 +262,16 @@ pub(crate) fn filled_with(text: &str) -> Document {
         email: Some(own()),
         footer: Some(own()),
         tax_note: Some(own()),
+        ..Seller::default()
     };
     document.recipient = Some(Recipient {
         name: own(),
         address: own(),
         tax_id: Some(own()),
+        reference: Some(own()),
+        ..Recipient::default()
     });
-    document.taxes[0].basis_points = 0;
+    document.taxes[0].rate = 0;
     for line in &mut document.lines {
         (line.name, line.detail) = (own(), Some(own()));
     }

@@ -309,8 +309,11 @@ codes! {
         "The order, booking or venue has no document with this number."
         "The same path without the number lists the documents.";
     RecipientLocked "recipient_locked" 409 Conflict false "The recipient can no longer be changed"
-        "The buyer has set the recipient of the invoices three times since the sale."
+        "The buyer has set the recipient of the invoices three times since the sale, or 20 times before it."
         "Ask the venue: its staff can change it.";
+    DocumentIncomplete "document_incomplete" 409 Conflict false "The electronic invoice lacks data"
+        "XRechnung requires data of the recipient or the seller that the document does not have."
+        "Add the fields that `errors` names to the recipient or to the catalogue's `seller`, and download it again.";
     AccountsMissing "accounts_missing" 409 Conflict false "Account numbers are missing"
         "The format of the journal needs numbers that the catalogue's `seller.accounts` does not have."
         "Add those that `detail` names to the catalogue, or export the format `csv`.";

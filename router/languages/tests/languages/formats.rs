@@ -30,7 +30,7 @@ fn documents_have_dates_with_years_and_rates_without_trailing_zeros() {
     let (english, german) = (&LANGUAGES[0], Language::of("de").unwrap());
     assert_eq!(english.date(date(2027, 1, 16)), "16 January 2027");
     assert_eq!(Language::of("ja").unwrap().date(date(2027, 1, 16)), "2027年1月16日");
-    let rates = [0, 5, 550, 2_000].map(|rate| english.percent(rate));
+    let rates = [0, 500, 55_000, 200_000].map(|rate| english.percent(rate));
     assert_eq!(rates, ["0%", "0.05%", "5.5%", "20%"]);
-    assert_eq!(german.percent(550), "5,5\u{a0}%");
+    assert_eq!(german.percent(55_000), "5,5\u{a0}%");
 }

@@ -13,10 +13,16 @@ document-tax-id = الرقم الضريبي: { $id }
 document-buyer-tax-id = الرقم الضريبي للعميل
 document-corrects = يصحح هذا الإشعار الفاتورة { $number } الصادرة في { $date }.
 document-corrects-record = يصحح هذا المستند إثبات الشراء { $number } الصادر في { $date }.
+document-revised-title = { $title } (نسخة مصححة)
+document-revision = التصحيح رقم { $number } بتاريخ { $date }: تم تغيير بيانات المستلم. تحل هذه النسخة محل جميع النسخ السابقة التي تحمل الرقم نفسه.
+document-buyer-reference = مرجعك: { $text }
+document-due = يُسدَّد المبلغ المستحق في موعد أقصاه { $date }.
+document-transfer = يُرجى تحويله إلى الحساب { $iban } مع ذكر الرقم أعلاه.
 document-page = الصفحة { $page } من { $pages }
 
 document-description = البيان
 document-quantity = الكمية
+document-net-unit-price = السعر الصافي
 document-unit-price = سعر الوحدة
 document-discount = الخصم
 document-tax = الضريبة

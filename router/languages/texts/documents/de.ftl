@@ -13,10 +13,16 @@ document-tax-id = Steuer-Nr./USt-IdNr.: { $id }
 document-buyer-tax-id = Ihre USt-IdNr.
 document-corrects = Dieses Dokument korrigiert die Rechnung { $number } vom { $date }.
 document-corrects-record = Dieses Dokument korrigiert die Kaufbestätigung { $number } vom { $date }.
+document-revised-title = { $title } (berichtigt)
+document-revision = Berichtigung { $number } vom { $date }: Die Angaben zum Empfänger wurden geändert. Diese Fassung ersetzt alle früheren mit derselben Nummer.
+document-buyer-reference = Ihre Referenz: { $text }
+document-due = Der offene Betrag ist bis zum { $date } zu zahlen.
+document-transfer = Bitte überweisen Sie ihn unter Angabe der obigen Nummer auf IBAN { $iban }.
 document-page = Seite { $page } von { $pages }
 
 document-description = Bezeichnung
 document-quantity = Menge
+document-net-unit-price = Nettopreis
 document-unit-price = Einzelpreis
 document-discount = Rabatt
 document-tax = Steuer

@@ -14,10 +14,16 @@ document-tax-id = Tax ID: { $id }
 document-buyer-tax-id = Your tax ID
 document-corrects = This credit note corrects invoice { $number } of { $date }.
 document-corrects-record = This document corrects record { $number } of { $date }.
+document-revised-title = { $title } (corrected)
+document-revision = Correction { $number } of { $date }: the recipient was changed. This version replaces all earlier ones with the same number.
+document-buyer-reference = Your reference: { $text }
+document-due = The amount due is payable by { $date }.
+document-transfer = Please transfer it to IBAN { $iban }, quoting the number above.
 document-page = Page { $page } of { $pages }
 
 document-description = Description
 document-quantity = Qty
+document-net-unit-price = Net price
 document-unit-price = Unit price
 document-discount = Discount
 document-tax = Tax

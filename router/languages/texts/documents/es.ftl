@@ -13,10 +13,16 @@ document-tax-id = NIF: { $id }
 document-buyer-tax-id = NIF del cliente
 document-corrects = Este documento rectifica la factura { $number } del { $date }.
 document-corrects-record = Este documento rectifica el justificante { $number } del { $date }.
+document-revised-title = { $title } (versión corregida)
+document-revision = Corrección { $number } del { $date }: se han cambiado los datos del destinatario. Esta versión sustituye a todas las anteriores con el mismo número.
+document-buyer-reference = Su referencia: { $text }
+document-due = El importe pendiente vence el { $date }.
+document-transfer = Transfiéralo al IBAN { $iban } e indique el número de arriba.
 document-page = Página { $page } de { $pages }
 
 document-description = Concepto
 document-quantity = Cant.
+document-net-unit-price = Precio neto
 document-unit-price = Precio
 document-discount = Descuento
 document-tax = Impuesto

@@ -13,10 +13,16 @@ document-tax-id = N°{"\u00A0"}fiscal/TVA{"\u00A0"}: { $id }
 document-buyer-tax-id = N°{"\u00A0"}TVA du client
 document-corrects = Cet avoir rectifie la facture { $number } du { $date }.
 document-corrects-record = Ce document rectifie le justificatif { $number } du { $date }.
+document-revised-title = { $title } (version corrigée)
+document-revision = Correction { $number } du { $date }{"\u00A0"}: le destinataire a été modifié. Cette version remplace toutes les précédentes portant le même numéro.
+document-buyer-reference = Votre référence{"\u00A0"}: { $text }
+document-due = Le montant restant est à régler au plus tard le { $date }.
+document-transfer = Merci de le virer sur l’IBAN { $iban } en rappelant le numéro ci-dessus.
 document-page = Page { $page } sur { $pages }
 
 document-description = Désignation
 document-quantity = Qté
+document-net-unit-price = Prix HT
 document-unit-price = Prix unitaire
 document-discount = Remise
 document-tax = Taxe

@@ -13,10 +13,16 @@ document-tax-id = 登録番号：{ $id }
 document-buyer-tax-id = お客様の登録番号
 document-corrects = 本書は、{ $date }付の請求書 { $number } を訂正するものです。
 document-corrects-record = 本書は、{ $date }付の購入明細書 { $number } を訂正するものです。
+document-revised-title = { $title }（訂正版）
+document-revision = { $date }付の訂正（{ $number }回目）：宛先を変更しました。本書は、同じ番号の以前の版すべてに代わるものです。
+document-buyer-reference = お客様の参照番号：{ $text }
+document-due = お支払期限は{ $date }です。
+document-transfer = 上記の番号を添えて、IBAN { $iban } にお振り込みください。
 document-page = { $page } / { $pages } ページ
 
 document-description = 品目
 document-quantity = 数量
+document-net-unit-price = 税抜単価
 document-unit-price = 単価
 document-discount = 値引
 document-tax = 税

@@ -13,10 +13,16 @@ document-tax-id = NIF: { $id }
 document-buyer-tax-id = NIF do cliente
 document-corrects = Esta nota de crédito retifica a fatura { $number }, de { $date }.
 document-corrects-record = Este documento retifica o comprovativo { $number }, de { $date }.
+document-revised-title = { $title } (versão corrigida)
+document-revision = Correção { $number }, de { $date }: os dados do destinatário foram alterados. Esta versão substitui todas as anteriores com o mesmo número.
+document-buyer-reference = A sua referência: { $text }
+document-due = O valor a pagar vence em { $date }.
+document-transfer = Transfira-o para o IBAN { $iban } e indique o número acima.
 document-page = Página { $page } de { $pages }
 
 document-description = Descrição
 document-quantity = Qtd.
+document-net-unit-price = Preço s/ imp.
 document-unit-price = Preço unit.
 document-discount = Desconto
 document-tax = Imposto

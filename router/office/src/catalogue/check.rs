@@ -1,9 +1,11 @@
 //! Turns an edited venue into a definition, with the validation of an import and the checks that only an edit needs.
 
-use rotunda_booking::catalogue::{self, NetworkDescription, ProductDefinition, VenueDefinition};
+use rotunda_booking::catalogue::{self, BundleDefinition, NetworkDescription, ProductDefinition, VenueDefinition};
 use rotunda_booking::command::Role;
 use rotunda_front::body::{pointer, without_rust_types};
+use rotunda_front::call::Call;
 use rotunda_front::problem::{Code, Issue, Problem};
+use rotunda_protocol::version::RULES_V4;
 use serde_json::{Value, json};
 
 use super::{changes, texts};
@@ -28,6 +30,19 @@ pub(super) fn authorize(role: Role, before: &Value, after: &Value) -> Result<(),
     );
     let issue = |field| Issue::new(format!("/{field}"), "only an operator may change this");
     Err(Problem::new(Code::Forbidden, detail).issues(changed.iter().map(issue).collect()))
+}
+
+/// Refuses settings that the cluster's nodes cannot store yet. Ignoring them would give other invoices than they say.
+pub(super) fn version(call: &Call, venue: &VenueDefinition) -> Result<(), Problem> {
+    if !venue.has_billing_settings() {
+        return Ok(());
+    }
+    let settings = format!(
+        "At {}: tax rates with a fraction of a basis point, and the seller's `postcode`, `city`, `country`, `phone`, \
+         `iban`, `payment_days` and `tax_rounding`",
+        venue.slug
+    );
+    call.needs_for(&settings, RULES_V4)
 }
 
 /// Validates `edited`. `body` is the pointer of the part that the request's body describes; errors point into it.
@@ -83,27 +98,32 @@ pub(super) fn definition(
     Ok(after)
 }
 
-fn invalid(code: Code, issues: Vec<Issue>) -> Problem {
+pub(super) fn invalid(code: Code, issues: Vec<Issue>) -> Problem {
     let plural = if issues.len() == 1 { "problem" } else { "problems" };
     Problem::new(code, format!("{} {plural}; nothing was changed.", issues.len())).issues(issues)
+}
+
+/// What a bundle needs of one of its venues, and this definition lacks.
+pub(super) fn lacking(bundle: &BundleDefinition, venue: &VenueDefinition) -> Option<String> {
+    let leg = bundle.legs.iter().position(|(id, _)| *id == venue.slug)?;
+    let wanted = &bundle.legs[leg].1;
+    let mut units = bundle.units.iter().filter_map(|unit| unit.units.get(leg));
+    match venue.products.iter().find(|product| product.slug == *wanted) {
+        _ if bundle.can_be_sold() && venue.currency != bundle.currency => {
+            Some(format!("prices in {}", bundle.currency))
+        }
+        None => Some(format!("the product `{wanted}`")),
+        Some(product) => units
+            .find(|unit| product.units.iter().all(|known| known.slug != **unit))
+            .map(|unit| format!("the unit `{unit}` of `{wanted}`")),
+    }
 }
 
 /// Refuses a definition that lacks what one of its bundles needs.
 fn check_bundles(before: &VenueDefinition, after: &VenueDefinition) -> Result<(), Problem> {
     for bundle in &after.checkout.bundles {
-        let Some(leg) = bundle.legs.iter().position(|(venue, _)| *venue == after.slug) else {
-            continue;
-        };
-        let wanted = &bundle.legs[leg].1;
-        let mut units = bundle.units.iter().filter_map(|unit| unit.units.get(leg));
-        let needs = match after.products.iter().find(|product| product.slug == *wanted) {
-            _ if after.currency != before.currency => Some(format!("prices in {}", before.currency)),
-            None => Some(format!("the product `{wanted}`")),
-            Some(product) => units
-                .find(|unit| product.units.iter().all(|known| known.slug != **unit))
-                .map(|unit| format!("the unit `{unit}` of `{wanted}`")),
-        };
-        if let Some(needs) = needs {
+        let currency = (after.currency != before.currency).then(|| format!("prices in {}", before.currency));
+        if let Some(needs) = currency.or_else(|| lacking(bundle, after)) {
             let detail = format!(
                 "The bundle `{}` needs {needs}. An operator can change the bundle in the network's catalogue file. \
                  Nothing was changed.",

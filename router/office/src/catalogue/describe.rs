@@ -5,9 +5,9 @@
 //! here.
 
 use rotunda_booking::catalogue::{
-    Artwork, BundleDefinition, BundleUnitDefinition, Checkout, EVERY_DAY, GoodDefinition, GoodKind, Links, Opening,
-    PriceRule, Pricing, ProductDefinition, ProductKind, Seller, Storefront, Texts, Theme, Translation, UnitDefinition,
-    VenueDefinition,
+    Artwork, Billing, BundleDefinition, BundleUnitDefinition, Checkout, EVERY_DAY, GoodDefinition, GoodKind, Links,
+    Opening, PriceRule, Pricing, ProductDefinition, ProductKind, Seller, Storefront, Texts, Theme, Translation,
+    UnitDefinition, VenueDefinition, tax_rate,
 };
 use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
@@ -76,7 +76,7 @@ pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
         "city": city,
         "time_zone": time_zone,
         "currency": currency,
-        "tax_basis_points": tax_basis_points,
+        "tax_basis_points": rate(*tax_basis_points),
         "building_capacity": building_capacity,
         "exits_scanned": exits_scanned,
         "void_minutes": void_minutes,
@@ -151,7 +151,7 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         "guides": guides,
         "re_entry": re_entry,
         "early_entry_minutes": early_entry_minutes,
-        "tax_basis_points": tax_basis_points,
+        "tax_basis_points": tax_basis_points.map(rate),
         "price_rules": rules.iter().map(price_rule).collect::<Value>(),
         "units": units.iter().map(|one| unit(one, pricing)).collect::<Value>(),
     }))
@@ -247,7 +247,7 @@ fn good(good: &GoodDefinition) -> Value {
         "min_amount": price.is_none().then_some(min_amount),
         "max_amount": price.is_none().then_some(max_amount),
         "suggested": suggested,
-        "tax_basis_points": (*kind != GoodKind::GiftCard).then_some(tax_basis_points),
+        "tax_basis_points": (*kind != GoodKind::GiftCard).then(|| rate(*tax_basis_points)),
         "max_quantity": max_quantity,
         "online": online,
         "valid_months": valid_months,
@@ -266,7 +266,17 @@ fn seller(seller: &Seller) -> Value {
         tax_note,
         certified_till,
         accounts,
+        billing,
     } = seller;
+    let Billing {
+        postcode,
+        city,
+        country,
+        phone,
+        iban,
+        payment_days,
+        tax_rounding,
+    } = billing;
     present(json!({
         "name": name,
         "address": address,
@@ -278,7 +288,18 @@ fn seller(seller: &Seller) -> Value {
         "tax_note": tax_note,
         "certified_till": certified_till,
         "accounts": accounts.iter().cloned().collect::<Value>(),
+        "postcode": postcode,
+        "city": city,
+        "country": country,
+        "phone": phone,
+        "iban": iban,
+        "payment_days": payment_days,
+        "tax_rounding": tax_rounding.map(|rounding| rounding.as_str()),
     }))
+}
+
+fn rate(stored: u32) -> Value {
+    tax_rate::exact(stored).map_or(stored.into(), Value::from)
 }
 
 fn theme(theme: &Theme) -> Value {

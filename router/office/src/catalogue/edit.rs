@@ -21,7 +21,7 @@ use utoipa::ToSchema;
 use super::changes::{self, FieldChange};
 use super::part::{Change, Part};
 use super::preview::{Preview, preview};
-use super::{check, describe, export, read, regions, with_etag};
+use super::{across_venues, check, describe, read, regions, warnings, with_etag};
 use crate::calendar::booked::is_dry_run;
 use crate::calendar::slots::random_key;
 
@@ -46,6 +46,9 @@ pub(crate) struct Edited {
     /// Whether this was only a preview.
     dry_run: bool,
     preview: Preview,
+    /// Notes for people: what the edit brings in that will fail later, such as a price that cannot be paid online.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<String>,
 }
 
 /// The request of an edit.
@@ -124,16 +127,17 @@ impl Request<'_> {
         if changed && is_stale && (self.dry_run || self.key.is_none()) {
             return Err(stale(current));
         }
-        if after.seller != before.seller {
-            export::check_series(self.call, self.venue, &after).await?;
-        }
+        check::version(self.call, &after)?;
+        across_venues::check_edit(self.call, &before, &after).await?;
+        let (known, mut notes) = (warnings::of(&before), warnings::of(&after));
+        notes.retain(|note| !known.contains(note));
         let preview = preview(self.call, self.venue, (&before, &after), changes).await?;
         if self.dry_run || !changed {
             // After a lost response, the first request may not have updated the slots.
             if !self.dry_run {
                 self.update_slots().await?;
             }
-            return Ok(self.response(current, changed, preview));
+            return Ok(self.response(current, changed, preview, notes));
         }
         let edit = CatalogueEdit {
             expected,
@@ -147,7 +151,7 @@ impl Request<'_> {
             return Err(applied.unexpected_outcome());
         };
         self.update_slots().await?;
-        Ok(applied.with_commit_headers(self.response(revision, changed, preview)))
+        Ok(applied.with_commit_headers(self.response(revision, changed, preview, notes)))
     }
 
     /// The definition after the edit, and how it differs.
@@ -196,12 +200,13 @@ impl Request<'_> {
         })
     }
 
-    fn response(&self, revision: u64, changed: bool, preview: Preview) -> Response {
+    fn response(&self, revision: u64, changed: bool, preview: Preview, notes: Vec<String>) -> Response {
         let body = Edited {
             revision: format!("{revision:016x}"),
             changed,
             dry_run: self.dry_run,
             preview,
+            notes,
         };
         with_etag(no_store(json(StatusCode::OK, &body)), revision)
     }

@@ -123,7 +123,8 @@ pub(crate) async fn network(call: Call) -> Result<Response, Problem> {
     let (id, map) = (network_of(&call, network)?, call.shard_map()?);
     let (mut venues, mut bundles, mut bytes) = (Vec::new(), BTreeMap::new(), 0);
     let (mut name, mut language) = (None, None);
-    let mut definitions = definitions(&call, Some(&id))?;
+    let is_of_network = |venue: &&VenueInfo| venue.network.as_deref() == Some(&id);
+    let mut definitions = definitions(&call, map.venues().iter().filter(is_of_network).collect());
     while let Some(definition) = definitions.try_next().await? {
         let venue = with_region(describe::venue(&definition)?, &definition.slug, &map);
         bytes += venue.to_string().len();
@@ -159,14 +160,12 @@ fn network_of(call: &Call, requested: Option<String>) -> Result<String, Problem>
     Ok(id)
 }
 
-/// The definitions of a network's venues, in the order of their first import. The caller's token is not checked.
-fn definitions<'a>(
+/// The definitions of the chosen venues, in the order of their first import. The caller's token is not checked.
+pub(super) fn definitions<'a>(
     call: &'a Call,
-    network: Option<&str>,
-) -> Result<impl Stream<Item = Result<VenueDefinition, Problem>> + Unpin + use<'a>, Problem> {
-    let map = call.shard_map()?;
-    let venues = map.venues().iter().filter(|venue| venue.network.as_deref() == network);
-    let mut venues: Vec<VenueInfo> = venues.cloned().collect();
+    venues: Vec<&VenueInfo>,
+) -> impl Stream<Item = Result<VenueDefinition, Problem>> + Unpin + use<'a> {
+    let mut venues: Vec<VenueInfo> = venues.into_iter().cloned().collect();
     venues.sort_by_key(|venue| venue.number);
     let read = move |venue: VenueInfo| {
         let reading = async move {
@@ -180,23 +179,5 @@ fn definitions<'a>(
         reading.boxed()
     };
     let reads = stream::iter(venues.into_iter().map(read).collect::<Vec<_>>()).buffered(CONCURRENT_READS);
-    Ok(reads.try_filter_map(|found| std::future::ready(Ok(found))).boxed())
-}
-
-/// Refuses a seller whose invoices would have the numbers of another venue's, as an import does.
-pub(super) async fn check_series(call: &Call, venue: &VenueInfo, edited: &VenueDefinition) -> Result<(), Problem> {
-    let Some(seller) = &edited.seller else { return Ok(()) };
-    let mut definitions = definitions(call, venue.network.as_deref())?;
-    while let Some(other) = definitions.try_next().await? {
-        let is_same = other
-            .seller
-            .is_some_and(|other| (&other.tax_id, &other.series) == (&seller.tax_id, &seller.series));
-        if is_same && other.slug != edited.slug {
-            let detail = "another venue with this tax number has the same series; choose another one";
-            return Err(
-                Problem::new(Code::InvalidCatalogue, "1 problem; nothing was changed.").issue("/seller/series", detail)
-            );
-        }
-    }
-    Ok(())
+    reads.try_filter_map(|found| std::future::ready(Ok(found))).boxed()
 }

@@ -24,7 +24,7 @@ use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{regions, texts};
+use super::{across_venues, check, regions, texts, warnings};
 use crate::calendar::visits::{self, AffectedSlot};
 use crate::ticket_keys;
 
@@ -88,8 +88,9 @@ pub(crate) struct ImportedVenue {
 /// The body is the catalogue file, as `application/yaml` or `application/json`, at most 8 MiB. If it has errors,
 /// nothing is changed, and the response lists all errors with their locations. Importing the same file twice changes
 /// nothing. A network can have several files: a venue that is not in the file stays as it is, and the response lists
-/// it. A venue belongs permanently to the network that it was first imported with. A venue without a key for signing
-/// tickets gets one. A new venue with a `region` gets a shard of that region, and never changes its shard.
+/// it; so does a bundle with such a venue. Series of invoices and ids of bundles must also differ from those of stored
+/// venues. A venue belongs permanently to the network that it was first imported with. A venue without a key for
+/// signing tickets gets one. A new venue with a `region` gets a shard of that region, and never changes its shard.
 #[utoipa::path(
     put, path = "/v1/admin/network", tag = "operator",
     request_body(content((String = "application/yaml"), (NetworkDescription = "application/json"))),
@@ -126,6 +127,12 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
     let mut network = without_orders(network, &map)?;
     let sales_note = older_cluster::remove_sales_settings(&call, &mut network, &map).await?;
     let storefront_note = remove_storefronts(&mut network, &map);
+    network
+        .venues
+        .iter()
+        .try_for_each(|venue| check::version(&call, venue))?;
+    let clashes = across_venues::check_import(&call, &map, &mut network).await?;
+    let warnings: Vec<String> = network.venues.iter().flat_map(warnings::of).collect();
     let mut imported = Vec::with_capacity(network.venues.len());
     let mut refused = Vec::new();
     for (n, definition) in network.venues.into_iter().enumerate() {
@@ -151,6 +158,7 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
     notes.extend(storefront_note);
     notes.extend(sales_note);
     notes.extend(regions::notes(&venues, &map));
+    notes.extend(clashes.into_iter().chain(warnings));
     let body = Imported {
         network: network.id,
         changed: imported
@@ -231,6 +239,7 @@ fn without_orders(mut network: NetworkDefinition, map: &ShardMap) -> Result<Netw
     if version >= ORDERS {
         return Ok(network);
     }
+    network.bundles.clear();
     for (n, venue) in network.venues.iter_mut().enumerate() {
         venue.checkout.bundles.clear();
         if venue.checkout != Checkout::default() {

@@ -40,7 +40,12 @@ pub(crate) fn normalize(network: &mut NetworkDescription) {
 fn normalize_seller(seller: &mut SellerDescription) {
     normalize_text(&mut seller.name);
     normalize_text(&mut seller.address);
-    let optional = [&mut seller.register, &mut seller.footer, &mut seller.tax_note];
+    let optional = [
+        &mut seller.register,
+        &mut seller.footer,
+        &mut seller.tax_note,
+        &mut seller.city,
+    ];
     optional.into_iter().flatten().for_each(normalize_text);
 }
 

@@ -1,8 +1,9 @@
 //! The ledger as a file that accounting programs import, with document numbers, tax rates and the seller's accounts.
 
-mod datev;
+pub(crate) mod datev;
 mod entry;
 mod plain;
+mod xero;
 
 use axum::response::Response;
 use http::{HeaderName, HeaderValue};
@@ -16,6 +17,7 @@ use rotunda_sales::catalogue::venues::venue_catalogue;
 
 use self::datev::Datev;
 use self::entry::Entry;
+use self::xero::Xero;
 use super::{Period, Turns, after, ask, ask_venue, attachment, turn, wrong_answer};
 
 /// Maximum number of ledger lines in a response, which is then some megabytes.
@@ -41,6 +43,7 @@ enum File<'a> {
     Csv(String),
     Hledger(String),
     Datev(Datev<'a>),
+    Xero(Xero<'a>),
 }
 
 impl<'a> File<'a> {
@@ -49,7 +52,13 @@ impl<'a> File<'a> {
             None | Some("csv") => Self::Csv(plain::csv_head()),
             Some("hledger") => Self::Hledger(plain::hledger_head()),
             Some("datev") => Self::Datev(Datev::new(venue, period.days, call.state.backend.now())?),
-            Some(_) => return Err(invalid_parameter("format", "it must be `csv`, `datev` or `hledger`")),
+            Some("xero") => Self::Xero(Xero::new(venue)?),
+            Some(_) => {
+                return Err(invalid_parameter(
+                    "format",
+                    "it must be `csv`, `datev`, `hledger` or `xero`",
+                ));
+            }
         })
     }
 
@@ -58,6 +67,7 @@ impl<'a> File<'a> {
             Self::Csv(text) => plain::csv(text, venue, entry),
             Self::Hledger(text) => plain::hledger(text, venue, entry),
             Self::Datev(datev) => datev.add(entry),
+            Self::Xero(xero) => xero.add(entry),
         }
     }
 
@@ -69,6 +79,7 @@ impl<'a> File<'a> {
                 "text/plain; charset=utf-8",
                 text.into_bytes(),
             ),
+            Self::Xero(xero) => attachment(&format!("xero-{name}.csv"), CSV, xero.finish()?),
             // DATEV lists only files whose names begin with `EXTF_`.
             Self::Datev(datev) => attachment(
                 &format!("EXTF_{name}.csv"),
@@ -89,8 +100,9 @@ fn journal_of(answer: DocumentAnswer) -> Result<JournalPage, Problem> {
 /// Export the ledger for an accounting program.
 ///
 /// `csv` has a row with a debit and a credit account for each net amount, tax and payment. `datev` is a DATEV
-/// Buchungsstapel (EXTF 700, version 13). `hledger` is a journal for hledger. Accounts are those of the catalogue's
-/// `seller.accounts`. Days begin at local midnight; at most 366 days.
+/// Buchungsstapel (EXTF 700, version 13). `hledger` is a journal for hledger. `xero` has the sums of each day, for Xero's
+/// import of manual journals. Accounts are those of the catalogue's `seller.accounts`.
+/// Days begin at local midnight; at most 366 days.
 ///
 /// Without `limit`, the file has the whole period, and a period with more than 20,000 ledger lines is refused. With
 /// `limit`, the header `Rotunda-Next-After` says where the next file begins.
@@ -99,7 +111,7 @@ fn journal_of(answer: DocumentAnswer) -> Result<JournalPage, Problem> {
     params(
         ("from" = String, Query, description = "First day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last day, inclusive; default: the same as `from`"),
-        ("format" = Option<String>, Query, pattern = "^(csv|datev|hledger)$", description = "`csv` (default), `datev` or `hledger`"),
+        ("format" = Option<String>, Query, pattern = "^(csv|datev|hledger|xero)$", description = "`csv` (default), `datev`, `hledger` or `xero`"),
         ("after" = Option<u64>, Query, description = "Number of the last ledger line that you have; default: 0"),
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 20000, description = "Largest number of ledger lines in the file, 1 to 20000"),
     ),

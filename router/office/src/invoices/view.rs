@@ -2,8 +2,10 @@
 
 use http::HeaderMap;
 use http::header::ACCEPT_LANGUAGE;
-use rotunda_booking::catalogue::{self, ProductDefinition, VenueDefinition};
-use rotunda_booking::invoices::{self, DocumentLine, DocumentPage, LineKind};
+use jiff::civil::Date;
+use rotunda_booking::catalogue::{self, Billing, ProductDefinition, VenueDefinition, tax_rate};
+use rotunda_booking::invoices::{self, DocumentKind, DocumentLine, DocumentPage, LineKind};
+use rotunda_booking::ledger::Account;
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::Call;
 use rotunda_front::language::Localizer;
@@ -15,6 +17,7 @@ use rotunda_sales::views::{ChannelName, Money};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::file::local;
 use super::payments::{self, Part};
 use super::wrong_answer;
 
@@ -51,6 +54,19 @@ impl<'a> Issued<'a> {
     /// The venue's UTC offset at a time, in minutes.
     pub(super) fn offset(&self, at: Timestamp) -> i16 {
         self.clock.offset_minutes(at).unwrap_or_default()
+    }
+
+    /// Whether this is an invoice of which a part was not paid through Rotunda, as on account.
+    pub(super) fn is_open(&self) -> bool {
+        let mut parts = self.document.settled.iter();
+        self.document.kind == DocumentKind::Invoice && parts.any(|part| part.account == Some(Account::Takings))
+    }
+
+    /// The day on which the open amount is due under these terms.
+    pub(super) fn due(&self, terms: &Billing) -> Option<Date> {
+        let (days, at) = (terms.payment_days.filter(|_| self.is_open())?, self.document.at);
+        let days = jiff::Span::new().try_days(days).ok()?;
+        local(at, self.offset(at)).date().checked_add(days).ok()
     }
 
     /// The product of a line with tickets.
@@ -159,6 +175,10 @@ pub(crate) struct Document<'a> {
     /// When it was issued, with the venue's UTC offset.
     #[schema(format = DateTime)]
     issued_at: String,
+    /// The day on which the amount that is `owed` is due. Only for an invoice of a seller with `payment_days`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date)]
+    due_on: Option<String>,
     /// For a credit note: the number of the invoice that it corrects.
     #[serde(skip_serializing_if = "Option::is_none")]
     corrects: Option<&'a str>,
@@ -188,11 +208,14 @@ pub(crate) struct Document<'a> {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DocumentTax)]
 pub(crate) struct Tax<'a> {
-    /// The rate in hundredths of a percent.
+    /// The rate in hundredths of a percent, rounded.
     basis_points: u32,
+    /// The same with its fraction, such as 887.5. Missing if it has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exact_basis_points: Option<f64>,
     /// Amount without tax.
     net: Money<'a>,
-    /// The sum of the lines' taxes, each of which is rounded.
+    /// The sum of the lines' taxes.
     tax: Money<'a>,
 }
 
@@ -230,7 +253,7 @@ pub(crate) struct Line<'a> {
     total: Money<'a>,
     /// Tax, included in `total`.
     tax: Money<'a>,
-    /// The rate in hundredths of a percent. Missing outside the tax.
+    /// The rate in hundredths of a percent, rounded. Missing outside the tax.
     #[serde(skip_serializing_if = "Option::is_none")]
     tax_basis_points: Option<u32>,
 }
@@ -266,12 +289,13 @@ impl<'a> Document<'a> {
                 discount: (line.discount() != 0).then(|| money(line.discount())),
                 total: money(line.total),
                 tax: money(line.tax),
-                tax_basis_points: line.tax_basis_points,
+                tax_basis_points: line.tax_basis_points.map(tax_rate::rounded),
             }
         };
         let lines = document.lines.iter().map(line).collect();
         let tax = |sum: invoices::TaxSum| Tax {
-            basis_points: sum.basis_points,
+            basis_points: tax_rate::rounded(sum.basis_points),
+            exact_basis_points: tax_rate::exact(sum.basis_points),
             net: money(sum.net),
             tax: money(sum.tax),
         };
@@ -286,6 +310,7 @@ impl<'a> Document<'a> {
             venue: &venue.slug,
             position: document.position,
             issued_at: document.at.to_rfc3339(issued.offset(document.at)),
+            due_on: issued.due(&issued.seller.billing).map(|day| day.to_string()),
             corrects: document.corrects.as_ref().map(|invoice| invoice.number.as_str()),
             reference: issued.reference(),
             order: issued.order.clone(),

@@ -380,13 +380,12 @@ fn sold_leg(venue: &VenueDefinition, leg: u32, people: u32, now: Timestamp) -> S
             .collect(),
         None => vec![("adult", 1_400), ("child", 700)],
     };
-    let rate = i128::from(venue.tax_basis_points);
     let lines = units
         .into_iter()
         .zip([people, 1])
         .map(|((unit, unit_price), quantity)| {
             let total = unit_price * i64::from(quantity);
-            let tax = (i128::from(total) * rate / (10_000 + rate)) as i64;
+            let tax = rotunda_booking::money::contained_tax(total, venue.tax_basis_points);
             LineView {
                 slot: slot.clone(),
                 unit: unit.to_owned(),

@@ -105,11 +105,7 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
         ));
     }
     let mut localizer = Localizer::of(&call.headers);
-    let bundles = found
-        .bundles
-        .values()
-        .flatten()
-        .map(|found| Bundle::new(&found.definition, &mut localizer));
+    let bundles = found.bundles.values().map(|bundle| Bundle::new(bundle, &mut localizer));
     let list = BundleList {
         bundles: bundles.collect(),
     };

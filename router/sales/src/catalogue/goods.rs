@@ -2,7 +2,7 @@
 //! them, and their JSON in the requests and responses of bookings and orders.
 
 use axum::response::Response;
-use rotunda_booking::catalogue::{GoodDefinition, GoodKind, VenueDefinition};
+use rotunda_booking::catalogue::{GoodDefinition, GoodKind, VenueDefinition, tax_rate};
 use rotunda_booking::command::HoldExtras;
 use rotunda_booking::goods::{self, FIRST_LINE, GoodRequest, GoodView, MAX_LINES};
 use rotunda_booking::outcome::RefusalCode;
@@ -57,7 +57,7 @@ pub(crate) struct Good<'a> {
     /// Without `price`: amounts to offer, ascending.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     suggested: Vec<Money<'a>>,
-    /// Tax rate in hundredths of a percent.
+    /// Tax rate in hundredths of a percent, rounded.
     tax_basis_points: u32,
     /// Maximum quantity in one booking.
     max_quantity: u32,
@@ -139,7 +139,7 @@ impl<'a> Good<'a> {
             min_amount: bound(good.min_amount),
             max_amount: bound(good.max_amount),
             suggested: good.suggested.iter().copied().map(money).collect(),
-            tax_basis_points: good.tax_basis_points,
+            tax_basis_points: tax_rate::rounded(good.tax_basis_points),
             max_quantity: good.max_quantity,
             online: good.online,
             valid_months: good.valid_months,

@@ -6,7 +6,7 @@ mod price_rule;
 use std::ops::ControlFlow;
 
 use axum::response::Response;
-use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition, VenueDefinition};
+use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition, VenueDefinition, tax_rate};
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::call::{Call, PathParams, json_with_etag, json_with_weak_etag};
 use rotunda_front::idempotency::Fingerprint;
@@ -120,7 +120,7 @@ pub(crate) struct Product<'a> {
     planned_through: Option<String>,
     /// The ticket types.
     units: Vec<Unit<'a>>,
-    /// Tax included in the prices, in hundredths of a percent; missing if the venue's rate applies.
+    /// Tax included in the prices, in hundredths of a percent, rounded; missing if the venue's rate applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     tax_basis_points: Option<u32>,
     /// Rules that change the units' prices; missing if there are none. All that match a slot add up. Availability has
@@ -349,7 +349,7 @@ impl<'a> Product<'a> {
                 .iter()
                 .map(|unit| Unit::new(venue, product, unit, localizer))
                 .collect(),
-            tax_basis_points: product.pricing.tax_basis_points,
+            tax_basis_points: product.pricing.tax_basis_points.map(tax_rate::rounded),
             price_rules: product
                 .pricing
                 .rules

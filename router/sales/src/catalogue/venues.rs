@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use axum::response::Response;
-use rotunda_booking::catalogue::{Opening, VenueDefinition};
+use rotunda_booking::catalogue::{Opening, VenueDefinition, tax_rate};
 use rotunda_front::call::{Call, PathParams, json_with_etag, json_with_weak_etag, unknown_venue};
 use rotunda_front::catalogue_cache::CachedCatalogue;
 use rotunda_front::idempotency::Fingerprint;
@@ -103,7 +103,7 @@ pub(crate) struct Venue<'a> {
     currency: &'a str,
     /// Number of decimal digits of the currency.
     currency_digits: u8,
-    /// Tax rate in hundredths of a percent. Prices include the tax.
+    /// Tax rate in hundredths of a percent, rounded. Prices include the tax.
     tax_basis_points: u32,
     /// Largest number of people allowed in the building.
     building_capacity: u32,
@@ -271,7 +271,7 @@ pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Res
         time_zone: &definition.time_zone,
         currency: &definition.currency,
         currency_digits: definition.currency_digits,
-        tax_basis_points: definition.tax_basis_points,
+        tax_basis_points: tax_rate::rounded(definition.tax_basis_points),
         building_capacity: definition.building_capacity,
         exits_scanned: definition.exits_scanned,
         void_minutes: definition.void_minutes,

@@ -260,23 +260,18 @@ async fn bundle_legs(
         .with(id, &*state.backend, &state.catalogue, call.deadline)
         .await;
     let unknown = |detail: String| Problem::new(Code::UnknownBundle, detail).issue("/bundle", "no such bundle");
-    let bundle = match index.bundles.get(id).map_or(&[][..], Vec::as_slice) {
-        [] if !index.is_complete => {
+    let bundle = match index.bundles.get(id) {
+        None if !index.is_complete => {
             return Err(unavailable(
                 "This bundle may be one of a museum whose catalogue cannot be read now. Try again in a second.",
             ));
         }
-        [] => {
+        None => {
             return Err(unknown(format!(
                 "There is no bundle `{id}`. GET /v1/bundles lists all bundles."
             )));
         }
-        [bundle] => &bundle.definition,
-        _ => {
-            return Err(unknown(format!(
-                "Several networks have a bundle `{id}`. Order its museums as `lines`."
-            )));
-        }
+        Some(bundle) => bundle,
     };
     if request.slots.len() != bundle.legs.len() {
         let venues: Vec<&str> = bundle.legs.iter().map(|(venue, _)| venue.as_str()).collect();

@@ -1,8 +1,10 @@
 //! What version 8 of the encoding appends: the pricing of each product, in the order of the products and without a
-//! count, then the goods and the seller.
+//! count, then the goods and the seller. Version 9 appends the seller's billing settings, if there is a seller.
 
 use super::{CatalogueDecodeError, Reader, put_list, put_option, put_text, put_texts, put_u32, read_texts};
-use crate::catalogue::{GoodDefinition, GoodKind, PriceLimits, PriceRule, Pricing, Seller, VenueDefinition};
+use crate::catalogue::{
+    Billing, GoodDefinition, GoodKind, PriceLimits, PriceRule, Pricing, Seller, TaxRounding, VenueDefinition,
+};
 use crate::time::ServiceDay;
 
 /// Whether the definition needs version 8.
@@ -169,6 +171,36 @@ fn read_seller(reader: &mut Reader<'_>) -> Result<Seller, CatalogueDecodeError> 
         tax_note: reader.option(Reader::text)?,
         certified_till: reader.flag()?,
         accounts: reader.list(|reader| Ok((reader.text()?, reader.text()?)))?,
+        billing: Billing::default(),
+    })
+}
+
+pub(super) fn put_billing(billing: &Billing, out: &mut Vec<u8>) {
+    for text in [
+        &billing.postcode,
+        &billing.city,
+        &billing.country,
+        &billing.phone,
+        &billing.iban,
+    ] {
+        put_option_text(text.as_ref(), out);
+    }
+    put_option_u32(billing.payment_days, out);
+    put_option(billing.tax_rounding.as_ref(), out, |way, out| out.push(*way as u8));
+}
+
+pub(super) fn read_billing(reader: &mut Reader<'_>) -> Result<Billing, CatalogueDecodeError> {
+    Ok(Billing {
+        postcode: reader.option(Reader::text)?,
+        city: reader.option(Reader::text)?,
+        country: reader.option(Reader::text)?,
+        phone: reader.option(Reader::text)?,
+        iban: reader.option(Reader::text)?,
+        payment_days: reader.option_u32()?,
+        tax_rounding: reader.option(|reader| {
+            let known = TaxRounding::ALL.get(usize::from(reader.u8("tax rounding")?));
+            known.copied().ok_or_else(|| reader.invalid("tax rounding"))
+        })?,
     })
 }
 
@@ -177,7 +209,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::super::tests::{encoded, hex, plain_venue};
-    use super::super::{PLAIN_VERSION, VENUE_VERSION, decode_venue};
+    use super::super::{PLAIN_VERSION, SALES_VERSION, decode_venue};
     use super::*;
 
     fn pricing() -> Pricing {
@@ -228,6 +260,7 @@ mod tests {
             tax_note: Some("H".into()),
             certified_till: true,
             accounts: vec![("I".into(), "J".into())],
+            billing: Billing::default(),
         }
     }
 
@@ -278,7 +311,49 @@ mod tests {
             let mut venue = plain_venue();
             change(&mut venue);
             let bytes = encoded(&venue);
-            assert_eq!(bytes[0], VENUE_VERSION);
+            assert_eq!(bytes[0], SALES_VERSION);
+            assert_eq!(decode_venue(&bytes), Ok((venue, bytes.len())));
+        }
+    }
+
+    #[test]
+    fn the_encoding_of_version_9_does_not_change() {
+        let (mut venue, text) = (with_everything(), |text: &str| Some(text.to_owned()));
+        let before = encoded(&venue);
+        let billing = Billing {
+            postcode: text("A"),
+            city: text("B"),
+            country: text("C"),
+            phone: text("D"),
+            iban: text("E"),
+            payment_days: Some(2),
+            tax_rounding: Some(TaxRounding::Rate),
+        };
+        venue.seller = Some(Seller { billing, ..seller() });
+        let bytes = encoded(&venue);
+        let appended = "01010000004101010000004201010000004301010000004401010000004501020000000101";
+        assert_eq!(hex(&bytes), format!("09{}{appended}", hex(&before[1..])));
+        assert_eq!(decode_venue(&bytes), Ok((venue, bytes.len())));
+    }
+
+    #[test]
+    fn each_fine_rate_alone_needs_version_9() {
+        const FINE: u32 = crate::catalogue::tax_rate::from_millionths(88_750);
+        let changes: [fn(&mut VenueDefinition); 3] = [
+            |venue| venue.tax_basis_points = FINE,
+            |venue| venue.products[0].pricing.tax_basis_points = Some(FINE),
+            |venue| {
+                venue.goods = vec![GoodDefinition {
+                    tax_basis_points: FINE,
+                    ..good()
+                }]
+            },
+        ];
+        for change in changes {
+            let mut venue = plain_venue();
+            change(&mut venue);
+            let bytes = encoded(&venue);
+            assert_eq!(bytes[0], 9);
             assert_eq!(decode_venue(&bytes), Ok((venue, bytes.len())));
         }
     }

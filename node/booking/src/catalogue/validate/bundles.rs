@@ -108,7 +108,9 @@ fn shares(
         known.map_or(0, |known| known.price.clamp(0, MAX_PRICE))
     };
     let weights: Vec<i64> = bundle.legs.iter().zip(&unit.units).map(price_alone).collect();
-    money::split(unit.price.clamp(0, MAX_PRICE), &weights)
+    // A museum refunds its own share, so a provider must take each of them.
+    let step = money::Payable::of(&bundle.currency).step;
+    money::split_in_steps(unit.price.clamp(0, MAX_PRICE), &weights, step)
 }
 
 /// Validates a unit of the bundle. Its `shares` stay empty: the caller adds them if the bundle has one currency.

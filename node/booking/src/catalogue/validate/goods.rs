@@ -3,8 +3,7 @@
 use super::fields::Report;
 use super::texts::texts;
 use crate::catalogue::bounds::{
-    DEFAULT_MAX_AMOUNT, DEFAULT_MAX_GOOD_QUANTITY, MAX_GOODS, MAX_SUGGESTED, MAX_TAX_BASIS_POINTS,
-    MAX_UNITS_PER_BOOKING, MAX_VALID_MONTHS,
+    DEFAULT_MAX_AMOUNT, DEFAULT_MAX_GOOD_QUANTITY, MAX_GOODS, MAX_SUGGESTED, MAX_UNITS_PER_BOOKING, MAX_VALID_MONTHS,
 };
 use crate::catalogue::{GoodDefinition, GoodDescription, GoodKind};
 
@@ -53,7 +52,7 @@ fn good(at: &str, good: &GoodDescription, venue: &Inherited<'_>, report: &mut Re
         (None, _) => amounts(at, good, venue.currency_digits, report),
     };
     let tax_at = format!("{at}/tax_basis_points");
-    let tax = report.optional(&tax_at, good.tax_basis_points, 0..=MAX_TAX_BASIS_POINTS);
+    let tax = good.tax_basis_points.map(|rate| report.tax_rate(&tax_at, rate));
     if kind == Some(GoodKind::GiftCard) && tax.is_some_and(|tax| tax > 0) {
         report.add(tax_at, "a gift card is taxed when it is spent; remove the rate");
     }

@@ -4,8 +4,7 @@ use super::fields::Report;
 use super::opening::{minute_of_day, weekdays};
 use super::texts::texts;
 use crate::catalogue::bounds::{
-    DEFAULT_BOOK_AHEAD_DAYS, MAX_BOOK_AHEAD_DAYS, MAX_PRICE_RULES, MAX_TAX_BASIS_POINTS, MAX_UNITS,
-    PRICE_RULE_BASIS_POINTS,
+    DEFAULT_BOOK_AHEAD_DAYS, MAX_BOOK_AHEAD_DAYS, MAX_PRICE_RULES, MAX_UNITS, PRICE_RULE_BASIS_POINTS,
 };
 use crate::catalogue::{
     EVERY_DAY, PriceLimits, PriceRule, PriceRuleDescription, Pricing, ProductDescription, ProductKind, UnitDescription,
@@ -14,7 +13,7 @@ use crate::catalogue::{
 /// Validates the pricing of the product at `at`.
 pub(super) fn pricing(at: &str, product: &ProductDescription, language: &str, report: &mut Report) -> Pricing {
     let tax_at = format!("{at}/tax_basis_points");
-    let tax_basis_points = report.optional(tax_at, product.tax_basis_points, 0..=MAX_TAX_BASIS_POINTS);
+    let tax_basis_points = product.tax_basis_points.map(|rate| report.tax_rate(tax_at, rate));
     let rules_at = format!("{at}/price_rules");
     report.at_most(&rules_at, product.price_rules.len(), MAX_PRICE_RULES, "price rules");
     let rules = (0..)

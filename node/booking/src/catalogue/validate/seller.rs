@@ -4,8 +4,12 @@ use std::collections::BTreeMap;
 
 use super::fields::{Report, pointer_segment};
 use super::texts::lines;
-use crate::catalogue::bounds::{MAX_ACCOUNT, MAX_ACCOUNTS, MAX_ADDRESS, MAX_INVOICE_TEXT, MAX_SERIES};
-use crate::catalogue::{Seller, SellerDescription, VenueDefinition, VenueDescription};
+use crate::catalogue::bounds::{
+    MAX_ACCOUNT, MAX_ACCOUNTS, MAX_ADDRESS, MAX_INVOICE_TEXT, MAX_PAYMENT_DAYS, MAX_SERIES,
+};
+use crate::catalogue::{
+    Billing, Seller, SellerDescription, TaxRounding, VenueDefinition, VenueDescription, is_country,
+};
 use crate::ledger::Account;
 
 /// Time zones in which a fiscal invoice must come from certified software, or pass through the tax authority. The list
@@ -86,9 +90,68 @@ pub(super) fn seller(at: &str, seller: &SellerDescription, report: &mut Report) 
             tax_note,
             certified_till: false,
             accounts: accounts(&format!("{at}/accounts"), &seller.accounts, report),
+            billing: billing(at, seller, report),
         },
         certified_till: seller.certified_till,
     }
+}
+
+fn billing(at: &str, seller: &SellerDescription, report: &mut Report) -> Billing {
+    let mut checked = |field: &str, text: Option<String>, is_valid: &dyn Fn(&str) -> bool, problem: &str| {
+        let (at, text) = (format!("{at}/{field}"), text?.trim().to_owned());
+        match is_valid(&text) {
+            true => report.name(at, &text),
+            false => report.add(at, format!("{text:?} {problem}")),
+        }
+        Some(text)
+    };
+    let is_in_address = |text: &str| seller.address.contains(text);
+    let not_in_address = "is not in `address`; write the whole address there";
+    let has_digits = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() >= 3;
+    let compact = |text: &String| text.replace(char::is_whitespace, "").to_ascii_uppercase();
+    let rounding_of = |text: &str| TaxRounding::ALL.into_iter().find(|known| known.as_str() == text);
+    let rounding = checked(
+        "tax_rounding",
+        seller.tax_rounding.clone(),
+        &|text| rounding_of(text).is_some(),
+        "is no way of rounding; write \"line\" or \"rate\"",
+    );
+    Billing {
+        postcode: checked("postcode", seller.postcode.clone(), &is_in_address, not_in_address),
+        city: checked("city", seller.city.clone(), &is_in_address, not_in_address),
+        country: checked(
+            "country",
+            seller.country.as_ref().map(compact),
+            &is_country,
+            "is no country; use its two letters of ISO 3166-1, such as DE",
+        ),
+        phone: checked(
+            "phone",
+            seller.phone.clone(),
+            &has_digits,
+            "is no telephone number; write it as +49 30 1234567",
+        ),
+        iban: checked(
+            "iban",
+            seller.iban.as_ref().map(compact),
+            &is_iban,
+            "is no IBAN, or its check digits do not fit; look for a typing error",
+        ),
+        payment_days: report.optional(format!("{at}/payment_days"), seller.payment_days, 0..=MAX_PAYMENT_DAYS),
+        tax_rounding: rounding.as_deref().and_then(rounding_of),
+    }
+}
+
+/// ISO 13616: with its first four characters at the end, and letters as 10 to 35, an IBAN is 1 modulo 97.
+fn is_iban(text: &str) -> bool {
+    let Some((head, account)) = text.split_at_checked(4) else {
+        return false;
+    };
+    let mut digits = account.chars().chain(head.chars()).map(|c| c.to_digit(36));
+    let rest = digits.try_fold(0, |rest, digit| {
+        digit.map(|digit| (rest * if digit < 10 { 10 } else { 100 } + digit) % 97)
+    });
+    (15..=34).contains(&text.len()) && head.bytes().take(2).all(|byte| byte.is_ascii_uppercase()) && rest == Some(1)
 }
 
 fn is_mail_address(text: &str) -> bool {
@@ -111,7 +174,13 @@ fn series(at: &str, text: &str, report: &mut Report) -> String {
 /// The keys of `accounts` that the journal reads, without those for one tax rate.
 fn purposes() -> impl Iterator<Item = &'static str> {
     let of_ledger = || Account::ALL.iter().map(|account| account.as_str());
-    let others = ["donations", "datev_consultant", "datev_client", "datev_fiscal_year"];
+    let others = [
+        "donations",
+        "datev_consultant",
+        "datev_client",
+        "datev_fiscal_year",
+        "xero_tax_rate",
+    ];
     of_ledger().chain(
         others
             .into_iter()
@@ -154,7 +223,7 @@ pub(super) fn check_series(descriptions: &[VenueDescription], venues: &[VenueDef
     let mut seen = BTreeMap::new();
     for (index, (description, venue)) in descriptions.iter().zip(venues).enumerate() {
         let Some(seller) = &venue.seller else { continue };
-        let first = *seen.entry((&seller.tax_id, &seller.series)).or_insert(&venue.slug);
+        let first = *seen.entry(seller.numbering()).or_insert(&venue.slug);
         // Two venues with the same id are reported elsewhere.
         if *first == venue.slug {
             continue;

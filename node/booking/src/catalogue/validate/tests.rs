@@ -80,7 +80,7 @@ fn venue(id: &str) -> VenueDescription {
         city: "Lisbon".into(),
         time_zone: "Europe/Lisbon".into(),
         currency: "EUR".into(),
-        tax_basis_points: 600,
+        tax_basis_points: crate::catalogue::BasisPoints(600.0),
         building_capacity: 900,
         opening: vec![
             opening(&["mon", "tue"], "10:00", "18:00"),

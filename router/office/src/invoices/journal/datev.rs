@@ -7,15 +7,18 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{Seller, VenueDefinition, tax_rate};
 use rotunda_booking::ledger::Account;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::invalid_parameter;
 use rotunda_front::problem::{Code, Problem};
 
 use super::entry::{Entry, Movement};
-use crate::invoices::pdf::local;
+use crate::invoices::file::local;
 use crate::reports::decimal;
+
+/// The key of `seller.accounts` for the first day of the fiscal year.
+const FISCAL_YEAR: &str = "datev_fiscal_year";
 
 /// Number of fields in a row.
 const FIELDS: usize = 125;
@@ -40,11 +43,36 @@ const NAMES: [&str; 3] = [
      EU-Land u. UStID (Ursprung);EU-Steuersatz (Ursprung);Abw. Skontokonto",
 ];
 
+/// The settings of the seller that DATEV would refuse, each with what it accepts.
+pub(crate) fn wrong_settings(seller: &Seller) -> Vec<String> {
+    let ranges = [("datev_consultant", 1_001, 9_999_999), ("datev_client", 1, 99_999)];
+    let wrong = ranges.into_iter().filter(|&(key, first, last)| {
+        let is_valid = |text: &str| text.parse().is_ok_and(|number: u32| (first..=last).contains(&number));
+        seller.account(key).is_some_and(|text| !is_valid(text))
+    });
+    let mut wrong: Vec<String> = wrong
+        .map(|(key, first, last)| format!("{key} ({first} to {last})"))
+        .collect();
+    if seller
+        .account(FISCAL_YEAR)
+        .is_some_and(|text| day_of(text, 2001).is_none())
+    {
+        wrong.push(format!("{FISCAL_YEAR} (as MMDD)"));
+    }
+    wrong
+}
+
+/// The day `MMDD` of a year.
+fn day_of(text: &str, year: i32) -> Option<ServiceDay> {
+    let (month, of_month) = text.split_at_checked(2)?;
+    ServiceDay::from_civil(year, month.parse().ok()?, of_month.parse().ok()?)
+}
+
 /// A batch under construction.
 pub(super) struct Datev<'a> {
     venue: &'a VenueDefinition,
     text: String,
-    /// The keys of `seller.accounts` that the batch needs and that have no number.
+    /// The keys of `seller.accounts` that the batch needs and that have no valid number.
     missing: BTreeSet<String>,
     /// The first ledger line with a sale whose tax rate is not known.
     without_rate: Option<u64>,
@@ -67,7 +95,7 @@ impl<'a> Datev<'a> {
         let mut batch = Self {
             venue,
             text: String::new(),
-            missing: BTreeSet::new(),
+            missing: venue.seller.iter().flat_map(wrong_settings).collect(),
             without_rate: None,
         };
         let (consultant, client) = (batch.number("datev_consultant"), batch.number("datev_client"));
@@ -110,20 +138,13 @@ impl<'a> Datev<'a> {
     }
 
     /// The first day of the fiscal year that has this day.
-    fn fiscal_year(&mut self, day: ServiceDay) -> ServiceDay {
-        const KEY: &str = "datev_fiscal_year";
+    fn fiscal_year(&self, day: ServiceDay) -> ServiceDay {
         let seller = self.venue.seller.as_ref();
-        let text = seller.and_then(|seller| seller.account(KEY)).unwrap_or("0101");
-        let start = |year| {
-            let (month, of_month) = text.split_at_checked(2)?;
-            ServiceDay::from_civil(year, month.parse().ok()?, of_month.parse().ok()?)
-        };
+        let text = seller.and_then(|seller| seller.account(FISCAL_YEAR)).unwrap_or("0101");
         let (year, ..) = day.civil();
-        let found = start(year).filter(|start| *start <= day).or(start(year - 1));
-        found.unwrap_or_else(|| {
-            self.missing.insert(format!("{KEY} (as MMDD)"));
-            ServiceDay(0)
-        })
+        let found = day_of(text, year).filter(|start| *start <= day);
+        // A wrong setting is among the missing ones.
+        found.or(day_of(text, year - 1)).unwrap_or(ServiceDay(0))
     }
 
     /// Digits of general ledger accounts: those of the accounts for sales. Debtors have one more.
@@ -142,7 +163,7 @@ impl<'a> Datev<'a> {
             self.without_rate.get_or_insert(entry.line.number);
             return "";
         };
-        let key = format!("sales_{rate}");
+        let key = format!("sales_{}", tax_rate::rounded(rate));
         let general = self.setting("sales").filter(|_| rate == self.venue.tax_basis_points);
         self.setting(&key).or(general).unwrap_or_else(|| self.number(&key))
     }

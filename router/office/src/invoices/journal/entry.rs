@@ -2,14 +2,14 @@
 //! by document, account and tax rate.
 
 use jiff::civil::DateTime;
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{VenueDefinition, tax_rate};
 use rotunda_booking::invoices::{self, JournalLine};
 use rotunda_booking::ledger::{Account, LedgerItem, LedgerLine, Posting};
 use rotunda_booking::money::contained_tax;
 use rotunda_front::call::Call;
 use rotunda_front::venue_clock::VenueClock;
 
-use crate::invoices::pdf::local;
+use crate::invoices::file::local;
 use crate::invoices::view::order_reference;
 
 /// A ledger line.
@@ -68,7 +68,7 @@ impl<'a> Entry<'a> {
 /// The seller's account for a ledger account: `sales_700` if there is one for the rate, else `sales`.
 pub(super) fn account_number(venue: &VenueDefinition, account: Account, rate: Option<u32>) -> Option<&str> {
     let seller = venue.seller.as_ref()?;
-    let of_rate = rate.and_then(|rate| seller.account(&format!("{}_{rate}", account.as_str())));
+    let of_rate = rate.and_then(|rate| seller.account(&format!("{}_{}", account.as_str(), tax_rate::rounded(rate))));
     of_rate.or_else(|| seller.account(account.as_str()))
 }
 

@@ -12,7 +12,7 @@ use crate::invoices::{csv_row, percent};
 use crate::reports::decimal;
 
 /// The accounts that get the net amount and the tax of a movement, with these amounts.
-fn parts(movement: &Movement<'_>) -> impl Iterator<Item = (Account, i64)> {
+pub(super) fn parts(movement: &Movement<'_>) -> impl Iterator<Item = (Account, i64)> {
     let parts = [
         (movement.other, movement.gross - movement.tax),
         (Account::Tax, movement.tax),

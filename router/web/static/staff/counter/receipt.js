@@ -101,7 +101,7 @@ function bill(items, documents, sign) {
   /** @type {Map<number, { net: number, tax: number }>} */
   const rates = new Map();
   for (const { kind, taxes } of documents) {
-    for (const { basis_points: rate, net, tax } of taxes) {
+    for (const { basis_points: rounded, exact_basis_points: rate = rounded, net, tax } of taxes) {
       const [sum, direction] = [rates.get(rate) ?? { net: 0, tax: 0 }, kind === 'invoice' ? 1 : -1];
       rates.set(rate, {
         net: sum.net + direction * Math.abs(net.amount),
@@ -110,7 +110,7 @@ function bill(items, documents, sign) {
     }
   }
   const percent = (/** @type {number} */ rate) =>
-    (rate / 10_000).toLocaleString(locale, { style: 'percent', maximumFractionDigits: 2 });
+    (rate / 10_000).toLocaleString(locale, { style: 'percent', maximumFractionDigits: 4 });
   const tax = items.reduce((sum, item) => sum + item.tax.amount, 0);
   return html`
     ${bySlot(items).map(

@@ -129,7 +129,7 @@ export interface Drawer {
 export interface TaxDocument {
   number: string;
   kind: 'invoice' | 'credit_note';
-  taxes: { basis_points: number; net: Money; tax: Money }[];
+  taxes: { basis_points: number; exact_basis_points?: number; net: Money; tax: Money }[];
   seller: Seller;
   notice?: string;
 }

@@ -11,7 +11,7 @@ const FIELDS = {
   address: { kind: 'long' },
   footer: { kind: 'long' },
   building_capacity: { kind: 'whole', required: true, min: 1 },
-  tax_basis_points: { kind: 'percent', max: 10_000 },
+  tax_basis_points: { kind: 'taxRate', max: 10_000 },
   checkout_minutes: { kind: 'whole', min: 1 },
   void_minutes: { kind: 'whole' },
   exits_scanned: { kind: 'check', fallback: false },
@@ -57,6 +57,7 @@ const FIELDS = {
   suggested: { kind: 'amounts' },
   online: { kind: 'check', fallback: true },
   valid_months: { kind: 'whole', min: 1 },
+  payment_days: { kind: 'whole', max: 366 },
   certified_till: { kind: 'check', fallback: false },
 };
 

@@ -234,7 +234,7 @@ export class Form {
       onBlur,
     };
     const choices = options?.map(([one, name]) => html`<option value=${one}>${name}</option>`);
-    const was = isChanged && /whole|money|percent|time/.test(kind) && original[key] !== undefined;
+    const was = isChanged && /whole|money|percent|taxRate|time/.test(kind) && original[key] !== undefined;
     return html`<div class="field ${kind}">
       <span><label for=${id}>${label}</label> ${was && html`<span class="was">${t('was', { value: edit(original[key]) })}</span>`}</span>
       ${kind === 'long' && html`<textarea rows="3" dir="auto" ...${properties} />`}

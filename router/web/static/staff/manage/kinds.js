@@ -23,6 +23,22 @@ function readTime(typed) {
   return hour && time <= '24:00' ? time : undefined;
 }
 
+/**
+ * A percentage that is stored as basis points.
+ * @param {number} decimals
+ * @returns {import('./types.js').Kind}
+ */
+const percentage = (decimals) => ({
+  input: { inputmode: 'decimal' },
+  read(typed) {
+    const number = new RegExp(`^([+-]?\\d{1,4}([.,]\\d{1,${decimals}})?)\\s*[%٪]?$`).exec(bare(typed))?.[1];
+    return number && Math.round(Number(number.replace(',', '.')) * 10_000) / 100;
+  },
+  edit: (points) => (points / 100).toLocaleString(locale, { useGrouping: false, maximumFractionDigits: decimals }),
+  show: (points) => percent(points),
+  wrong: 'wrongPercent',
+});
+
 /** @satisfies {Record<string, import('./types.js').Kind>} */
 export const KINDS = {
   text: { input: { dir: 'auto' } },
@@ -61,16 +77,8 @@ export const KINDS = {
     wrong: 'wrongAmount',
     example: () => [500, 1000].map(editMoney).join('; '),
   },
-  percent: {
-    input: { inputmode: 'decimal' },
-    read(typed) {
-      const number = /^([+-]?\d{1,4}([.,]\d\d?)?)\s*[%٪]?$/.exec(bare(typed))?.[1];
-      return number && Math.round(Number(number.replace(',', '.')) * 100);
-    },
-    edit: (points) => (points / 100).toLocaleString(locale, { useGrouping: false }),
-    show: (points) => percent(points),
-    wrong: 'wrongPercent',
-  },
+  percent: percentage(2),
+  taxRate: percentage(4),
   time: { input: { dir: 'ltr' }, read: readTime, wrong: 'wrongTime' },
   date: { input: { type: 'date' }, read: validDay, show: (day) => when(day, 'date'), wrong: 'wrongDate' },
   moment: { input: { type: 'datetime-local' }, show: (at) => `${when(at.slice(0, 10), 'date')} ${at.slice(11)}` },

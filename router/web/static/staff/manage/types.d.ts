@@ -222,6 +222,7 @@ export interface Invoice {
   kind: string;
   issued_at: string;
   total: Money;
+  notice?: string;
 }
 
 export interface PromoCode {

@@ -43,7 +43,7 @@ export const count = (value) => value.toLocaleString(shared.locale);
 export const percent = (basisPoints, signed) =>
   (basisPoints / 10_000).toLocaleString(shared.locale, {
     style: 'percent',
-    maximumFractionDigits: 2,
+    maximumFractionDigits: 4,
     signDisplay: signed ? 'exceptZero' : 'auto',
   });
 

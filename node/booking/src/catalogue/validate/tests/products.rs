@@ -38,9 +38,9 @@ fn a_number_out_of_bounds_is_refused() {
             venue.products[2].capacity_per_day = Some(capacity);
         });
     }
-    for tax in [-1, 10_001] {
+    for tax in [-1.0, 10_001.0] {
         venue_finds("/tax_basis_points", "use 0 to 10000", |venue| {
-            venue.tax_basis_points = tax
+            venue.tax_basis_points.0 = tax
         });
     }
     for pax in [0, 101] {

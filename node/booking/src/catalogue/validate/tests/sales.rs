@@ -2,8 +2,8 @@
 
 use super::network;
 use crate::catalogue::{
-    GoodDescription, GoodKind, NetworkDescription, PriceRule, PriceRuleDescription, SellerDescription, VenueDefinition,
-    validate,
+    BasisPoints, GoodDescription, GoodKind, NetworkDescription, PriceRule, PriceRuleDescription, SellerDescription,
+    VenueDefinition, validate,
 };
 use crate::time::ServiceDay;
 
@@ -68,7 +68,7 @@ fn omitted_conditions_of_a_rule_always_hold() {
         let weekend = rule(network, 0);
         (weekend.days, weekend.from) = (Some(vec!["sat".into(), "sun".into()]), text("11:00"));
         weekend.last_day = text("2027-08-31");
-        network.venues[0].products[0].tax_basis_points = Some(2_300);
+        network.venues[0].products[0].tax_basis_points = Some(BasisPoints(2_300.0));
         network.venues[0].products[0].units[1].max_price = Some(1_200);
     });
     let (venue, pricing) = (&venues[0], &venues[0].products[0].pricing);
@@ -155,7 +155,7 @@ fn contradictory_goods_are_refused() {
         (good.min_amount, good.max_amount) = (Some(200), Some(100));
     });
     refused("/tax_basis_points", "when it is spent", |n| {
-        good(n, "gift_card", None).tax_basis_points = Some(600);
+        good(n, "gift_card", None).tax_basis_points = Some(BasisPoints(600.0));
     });
     refused("/valid_months", "only a gift card", |n| {
         good(n, "item", Some(1)).valid_months = Some(12);
@@ -203,5 +203,33 @@ fn wrong_sellers_are_refused_once() {
     refused("/venues/0/seller/series", "not a series", |n| {
         seller(n).series = text("2027/A");
         n.venues[0].seller = n.network.seller.take();
+    });
+}
+
+#[test]
+fn wrong_billing_settings_are_refused() {
+    refused("/postcode", "not in `address`", |n| seller(n).postcode = text("1200"));
+    refused("/city", "is empty", |n| seller(n).city = text(" "));
+    refused("/country", "ISO 3166-1", |n| seller(n).country = text("UK"));
+    refused("/phone", "no telephone number", |n| seller(n).phone = text("desk"));
+    for iban in ["DE89 3704 0044 0532 0130 01", "DEÖ", "0001", ""] {
+        refused("/iban", "no IBAN", |n| seller(n).iban = text(iban));
+    }
+    refused("/payment_days", "0 to 366", |n| seller(n).payment_days = Some(-1));
+    refused("/tax_rounding", "\"rate\"", |n| seller(n).tax_rounding = text("sum"));
+    refused("/tax_basis_points", "decimals", |n| {
+        n.venues[0].tax_basis_points.0 = 887.505
+    });
+    let valid = venues(|n| seller(n).iban = text("de89 3704 0044 0532 0130 00"));
+    let billing = &valid[0].seller.as_ref().unwrap().billing;
+    assert_eq!(billing.iban, text("DE89370400440532013000"));
+}
+
+#[test]
+fn another_spelling_of_a_tax_number_is_the_same_seller() {
+    refused("/venues/1/seller/series", "series TIDES", |n| {
+        n.venues[1].seller = Some(seller(n).clone());
+        let other = n.venues[1].seller.as_mut().unwrap();
+        (other.series, other.tax_id) = (text("tides"), format!("{}.", other.tax_id.to_lowercase()));
     });
 }

@@ -29,6 +29,7 @@ export function open(parameters) {
         ${file(`${text('journal')} (CSV)`, 'journal', 'csv')}
         ${file(`${text('journal')} (DATEV)`, 'journal', 'datev')}
         ${file(`${text('journal')} (hledger)`, 'journal', 'hledger', 'journal')}
+        ${file(`${text('journal')} (Xero)`, 'journal', 'xero')}
         ${file(`${text('tillExport')} (CSV)`, 'till-export', 'csv')}
         ${file(`${text('tillExport')} (JSON)`, 'till-export', 'json', 'json')}
       </div>

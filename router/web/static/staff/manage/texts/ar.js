@@ -363,6 +363,11 @@ export default {
   field_series: 'بادئة الأرقام',
   field_tax_note: 'سبب الإعفاء من الضريبة',
   field_footer: 'نص التذييل',
+  field_postcode: 'الرمز البريدي',
+  field_country: 'رمز البلد، مثل KW',
+  field_phone: 'الهاتف',
+  field_iban: 'IBAN',
+  field_payment_days: 'مهلة السداد بالأيام',
   field_certified_till: 'يشترط القانون نظام بيع معتمدًا',
 
   code: 'الرمز',

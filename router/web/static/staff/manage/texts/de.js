@@ -380,6 +380,11 @@ export default {
   field_series: 'Präfix der Nummern',
   field_tax_note: 'Grund der Steuerbefreiung',
   field_footer: 'Fußzeile',
+  field_postcode: 'Postleitzahl',
+  field_country: 'Ländercode, etwa DE',
+  field_phone: 'Telefon',
+  field_iban: 'IBAN',
+  field_payment_days: 'Zahlungsziel in Tagen',
   field_certified_till: 'Das Gesetz verlangt eine zertifizierte Kasse',
 
   code: 'Code',

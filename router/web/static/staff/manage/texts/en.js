@@ -379,6 +379,11 @@ export default {
   field_series: 'Prefix of the numbers',
   field_tax_note: 'Why no tax is charged',
   field_footer: 'Text at the foot',
+  field_postcode: 'Postcode',
+  field_country: 'Country code, such as DE',
+  field_phone: 'Telephone',
+  field_iban: 'IBAN',
+  field_payment_days: 'Days to pay an invoice on account',
   field_certified_till: 'The law demands a certified till',
 
   code: 'Code',

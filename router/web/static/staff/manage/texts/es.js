@@ -376,6 +376,11 @@ export default {
   field_series: 'Prefijo de los números',
   field_tax_note: 'Motivo de la exención',
   field_footer: 'Texto al pie',
+  field_postcode: 'Código postal',
+  field_country: 'Código del país, como ES',
+  field_phone: 'Teléfono',
+  field_iban: 'IBAN',
+  field_payment_days: 'Plazo de pago en días',
   field_certified_till: 'La ley exige una caja certificada',
 
   code: 'Código',

@@ -383,6 +383,11 @@ export default {
   field_series: 'Préfixe des numéros',
   field_tax_note: 'Motif d’exonération',
   field_footer: 'Pied de page',
+  field_postcode: 'Code postal',
+  field_country: 'Code du pays, par exemple FR',
+  field_phone: 'Téléphone',
+  field_iban: 'IBAN',
+  field_payment_days: 'Délai de paiement en jours',
   field_certified_till: 'La loi exige une caisse certifiée',
 
   code: 'Code',

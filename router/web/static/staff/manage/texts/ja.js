@@ -363,6 +363,11 @@ export default {
   field_series: '番号の接頭辞',
   field_tax_note: '非課税の理由',
   field_footer: 'フッターの文',
+  field_postcode: '郵便番号',
+  field_country: '国コード（例：JP）',
+  field_phone: '電話番号',
+  field_iban: 'IBAN',
+  field_payment_days: '支払期限（日数）',
   field_certified_till: '法律で認定レジが必要',
 
   code: 'コード',

@@ -378,6 +378,11 @@ export default {
   field_series: 'Prefixo dos números',
   field_tax_note: 'Motivo da isenção',
   field_footer: 'Texto de rodapé',
+  field_postcode: 'Código postal',
+  field_country: 'Código do país, como PT',
+  field_phone: 'Telefone',
+  field_iban: 'IBAN',
+  field_payment_days: 'Prazo de pagamento em dias',
   field_certified_till: 'A lei exige faturação certificada',
 
   code: 'Código',
