@@ -5,7 +5,7 @@
 
 SHELL := /bin/sh
 .DEFAULT_GOAL := help
-.PHONY: help programs old-programs dashboards dashboards-drift setup toolchain bench-programs demo build test test-rules test-all simulations stories nightly bench bench-peers look bench-mail bench-moves bench-shop bench-brokers goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
+.PHONY: help programs old-programs dashboards dashboards-drift setup toolchain bench-programs demo build test test-rules test-all simulations stories nightly bench bench-peers look bench-mail bench-moves bench-reports bench-shop bench-brokers goals instructions mutants failpoints chaos soak check fix fmt clippy scripts deny doc edges contract contract-drift contract-files streams strangers again picture deb image deploy-check
 .NOTPARALLEL:
 
 CARGO ?= cargo
@@ -140,6 +140,10 @@ instructions: toolchain ## counts the instructions of the booking rules for each
 	        '$(BIN)/examples/apply' $$role 2>&1) || { echo "$$out" >&2; exit 1; }; \
 	    echo "$$out" | awk -v role=$$role '/^[0-9]+$$/ { holds = $$1 } /Collected/ { printf "%-8s %d instructions a hold\n", role, $$NF / holds }'; \
 	done
+
+bench-reports: toolchain ## measures the reports over a year with ten million tickets, and other large queries
+	@$(CARGO) build $(FLAGS) --example reports
+	@'$(BIN)/examples/reports'
 
 bench-peers: bench-programs ## compares Rotunda with PostgreSQL, Redis and etcd on this machine, one after the other
 	@.ci/setup peers || true

@@ -1,5 +1,5 @@
 //! Queries for the pages of counter and manager, and their answers: slots with their sales, takings by period, the
-//! search for bookings, and who has booked certain slots. All need cluster version 7.
+//! search for bookings, and who has booked certain slots. All need at least cluster version 7.
 //!
 //! A query that reads bookings or journal lines examines a limited number of them, and says where to continue.
 
@@ -9,9 +9,10 @@ use crate::ids::VenueNo;
 use crate::ledger::Account;
 use crate::orders::Contact;
 use crate::outcome::{BookingView, DrawerView, SlotView};
+use crate::query::{DayOfPayments, SalesRow};
 use crate::time::{ServiceDay, Timestamp};
 
-/// Maximum number of periods in [`StaffQuery::Takings`]; later ones are left out.
+/// Maximum number of periods in [`StaffQuery::Takings`] and [`StaffQuery::Payments`]; later ones are left out.
 pub const MAX_PERIODS: usize = 400;
 
 /// Maximum number of drawers in one answer.
@@ -67,6 +68,24 @@ pub enum StaffQuery {
     /// The cash drawers: open ones first, then by the time of their opening, latest first.
     #[wire(5)]
     Drawers,
+    /// A page of [`crate::query::Query::Sales`]. The caller adds up the pages. From cluster version 8 on.
+    #[wire(80)]
+    Sales {
+        /// Start of the period, in log time.
+        from: Timestamp,
+        /// End of the period, exclusive.
+        to: Timestamp,
+        /// `next` of the previous page; 0 for the first.
+        after: u64,
+    },
+    /// A page of [`crate::query::Query::Payments`]. The caller adds up the pages. From cluster version 8 on.
+    #[wire(81)]
+    Payments {
+        /// Start of each day, and the end of the last one, in log time.
+        midnights: Vec<Timestamp>,
+        /// `next` of the previous page; 0 for the first.
+        after: u64,
+    },
 }
 
 /// Conditions for [`StaffQuery::Search`], all of which must hold.
@@ -128,6 +147,26 @@ pub enum StaffAnswer {
     #[wire(14)]
     #[wire(with = crate::codec::variants::drawers)]
     Drawers(Vec<DrawerView>),
+    /// Net sales in some of the period's journal lines.
+    #[wire(80)]
+    Sales {
+        /// Currency, as an ISO 4217 code.
+        currency: String,
+        /// The rows, in order of product, unit and channel.
+        rows: Vec<SalesRow>,
+        /// Where to continue; `None` on the last page.
+        next: Option<u64>,
+    },
+    /// Money at payment providers in some of the days' journal lines.
+    #[wire(81)]
+    Payments {
+        /// Currency, as an ISO 4217 code.
+        currency: String,
+        /// One element for each day.
+        days: Vec<DayOfPayments>,
+        /// Where to continue; `None` on the last page.
+        next: Option<u64>,
+    },
 }
 
 /// A slot with the settings behind its status and capacity.
@@ -286,7 +325,7 @@ pub struct FoundBooking {
     pub booking: BookingView,
     /// Number of people in the lines that were not cancelled individually.
     pub people: u64,
-    /// How it was paid; `None` if it was never confirmed.
+    /// How it was paid; `None` if it was never confirmed, or if its sale was not found in the journal.
     pub paid_by: Option<PaidBy>,
     /// The home and the sequence number of its order, if it belongs to one.
     pub order: Option<(VenueNo, u64)>,

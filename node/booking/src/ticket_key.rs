@@ -107,9 +107,7 @@ impl Claims {
     /// Signs the claims with the private key `seed` and returns the payload.
     #[must_use]
     pub fn sign(&self, seed: &[u8; 32]) -> Vec<u8> {
-        let signed = self.signed();
-        let signature = SigningKey::from_bytes(seed).sign(&[CONTEXT, &signed].concat());
-        [&signed[..], &signature.to_bytes()].concat()
+        TicketSigner::new(seed).sign(self)
     }
 
     /// Decodes the claims in `payload` without checking the signature; see [`verify`].
@@ -130,6 +128,25 @@ impl Claims {
             unit_tag,
             serial: big_endian(&payload[serial_from..36]),
         })
+    }
+}
+
+/// Signs several tickets with one key. Deriving the key from its seed costs as much as a signature.
+pub struct TicketSigner(SigningKey);
+
+impl TicketSigner {
+    /// Derives the key from the private key `seed`.
+    #[must_use]
+    pub fn new(seed: &[u8; 32]) -> Self {
+        Self(SigningKey::from_bytes(seed))
+    }
+
+    /// Returns the payload with these claims.
+    #[must_use]
+    pub fn sign(&self, claims: &Claims) -> Vec<u8> {
+        let signed = claims.signed();
+        let signature = self.0.sign(&[CONTEXT, &signed].concat());
+        [&signed[..], &signature.to_bytes()].concat()
     }
 }
 

@@ -114,6 +114,12 @@ pub(crate) enum Table {
     /// The reserve: places that only probers hold (tasks of the routers that test whether the shard accepts bookings);
     /// one row in each shard.
     Reserve = 0x60,
+    /// Sums over blocks of journal lines, by level and position.
+    LedgerSums = 0x68,
+    /// When a venue's sums of journal lines began, and which older lines they still lack.
+    SumsStart = 0x69,
+    /// The oldest booking that an exchange has moved more than a year beyond its hold, by date of the visit.
+    OldestMoved = 0x6a,
 }
 
 /// Length of the longest key: table, venue, deadline, sequence number.
@@ -244,6 +250,12 @@ impl Key {
 
     pub(crate) fn ledger(venue: VenueNo, number: u64) -> Self {
         Self::venue(Table::Ledger, venue).with(number.to_be_bytes())
+    }
+
+    pub(crate) fn ledger_sums(venue: VenueNo, level: u8, position: u64) -> Self {
+        Self::venue(Table::LedgerSums, venue)
+            .with([level])
+            .with(position.to_be_bytes())
     }
 
     pub(crate) fn scans(ticket: TicketNo) -> Self {

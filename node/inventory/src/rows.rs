@@ -5,12 +5,14 @@
 //! for each type of rows.
 
 mod map;
+mod metered;
 
 use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
 
 pub use self::map::MapRows;
+pub(crate) use self::metered::{MeteredRows, PAGE_BUDGET};
 use crate::keys::Table;
 
 /// Tables whose rows are written in key order and seldom changed, by their first byte. A store works best if it keeps

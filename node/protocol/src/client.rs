@@ -69,8 +69,7 @@ use crate::trace_context::TraceContext;
 pub struct ClientConfig {
     /// Addresses of some nodes, such as `http://127.0.0.1:7001`. The client learns the others from the shard map.
     pub seeds: Vec<String>,
-    /// After this time without a reply from one node, the call tries another replica. A late reply to a command still
-    /// counts.
+    /// After this time without a reply from one node, the call tries another replica. A late reply still counts.
     pub attempt_timeout: Duration,
     /// How to connect to nodes.
     pub dial: Arc<dyn Dial>,

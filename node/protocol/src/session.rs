@@ -17,6 +17,10 @@ use crate::token::{AuditStamp, Holder};
 /// Maximum number of sessions of one token. A further session ends the one that would expire first.
 pub const MAX_TOKEN_SESSIONS: usize = 64;
 
+/// Maximum number of sessions of all tokens that name only the same venue, from cluster version 8 on. These are the
+/// tokens that the venue's manager can issue. A further session ends the oldest one.
+pub const MAX_VENUE_SESSIONS: usize = 256;
+
 /// Maximum number of sign-in links of one venue, used or not. A further link replaces the oldest unused one; if all are
 /// in use, it is refused.
 pub const MAX_VENUE_LINKS: usize = 256;

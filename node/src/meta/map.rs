@@ -145,7 +145,7 @@ impl MetaState {
             MetaCommand::PlaceReplicas { places } => self.place_replicas(&places),
             MetaCommand::Placement(command) => self.apply_placement(index, command),
             MetaCommand::AssignVenuesIn { network, venues } => self.assign_in_regions(&network, &venues),
-            MetaCommand::OpenSession { name, session } => record_outcome(self.sessions.open(name, session)),
+            MetaCommand::OpenSession { name, session } => record_outcome(self.open_session(name, session)),
             MetaCommand::RedeemLink {
                 name,
                 cookie,

@@ -9,11 +9,15 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use rotunda_protocol::proto::admin as proto;
-use rotunda_protocol::session::{MAX_CLUSTER_SESSIONS, MAX_NETWORK_SESSIONS, MAX_TOKEN_SESSIONS, MAX_VENUE_LINKS};
-use rotunda_protocol::token::TokenOutcome;
+use rotunda_protocol::session::{
+    MAX_CLUSTER_SESSIONS, MAX_NETWORK_SESSIONS, MAX_TOKEN_SESSIONS, MAX_VENUE_LINKS, MAX_VENUE_SESSIONS,
+};
+use rotunda_protocol::token::{TokenOutcome, plain_name};
+use rotunda_protocol::version::RULES_V4;
 use serde::{Deserialize, Serialize};
 
 use super::copy_on_write::CopyOnWrite;
+use super::map::MetaState;
 
 /// The sessions and sign-in links, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,6 +69,33 @@ impl BasisRecord {
     }
 }
 
+/// What the limits need to know about the token behind a session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum TokenScope<'a> {
+    /// The token names only this venue.
+    Venue(&'a str),
+    /// The token is revoked, so its sessions have ended.
+    Revoked,
+    /// Any other token, including those in the settings of routers.
+    Other,
+}
+
+impl MetaState {
+    /// Creates a session or link. Also returns whether anything changed.
+    pub(super) fn open_session(&mut self, name: String, new: SessionRecord) -> (TokenOutcome, bool) {
+        // Older nodes apply the same log, and do not look at tokens.
+        if self.cluster_version.number() < RULES_V4 {
+            return self.sessions.open(name, new);
+        }
+        let (tokens, retired) = (&self.tokens, &self.retired);
+        self.sessions.open_with(name, new, &|token| match tokens.venues(token) {
+            Some([venue]) => TokenScope::Venue(venue),
+            None if tokens.contains(token) || retired.has_any(plain_name(token)) => TokenScope::Revoked,
+            _ => TokenScope::Other,
+        })
+    }
+}
+
 impl Sessions {
     /// True before the first is created. The row never becomes empty again, because only `open` removes records.
     #[must_use]
@@ -72,8 +103,17 @@ impl Sessions {
         self.0.is_empty()
     }
 
-    /// Creates a session or link. Also returns whether anything changed.
-    pub(super) fn open(&mut self, name: String, new: SessionRecord) -> (TokenOutcome, bool) {
+    /// Creates a session or link, without the limits that depend on tokens.
+    fn open(&mut self, name: String, new: SessionRecord) -> (TokenOutcome, bool) {
+        self.open_with(name, new, &|_| TokenScope::Other)
+    }
+
+    fn open_with<'a>(
+        &mut self,
+        name: String,
+        new: SessionRecord,
+        scope_of: &dyn Fn(&str) -> TokenScope<'a>,
+    ) -> (TokenOutcome, bool) {
         if let Some(known) = self.0.get(&name) {
             // The retry of a link may arrive after the link was used, which has set its cookie.
             let is_repeated = known.basis == new.basis && (new.cookie.is_none() || known.cookie == new.cookie);
@@ -84,7 +124,7 @@ impl Sessions {
             };
             return (outcome, false);
         }
-        let Some(removed) = self.make_room(&new) else {
+        let Some(removed) = self.make_room(&new, scope_of) else {
             return (TokenOutcome::TooMany, false);
         };
         let sessions = self.0.make_mut();
@@ -95,11 +135,16 @@ impl Sessions {
         (TokenOutcome::Done, true)
     }
 
-    /// The names of the records to remove before `new` is added: all expired ones, and one for each limit that is
+    /// The names of the records to remove before `new` is added: all expired ones, and enough for each limit that is
     /// reached. `None` if a limit is reached and no record may be removed.
-    fn make_room(&self, new: &SessionRecord) -> Option<Vec<String>> {
+    fn make_room<'a>(&self, new: &SessionRecord, scope_of: &dyn Fn(&str) -> TokenScope<'a>) -> Option<Vec<String>> {
         let now = new.created.1;
         let (mut kept, mut removed): (Vec<_>, Vec<_>) = self.0.iter().partition(|(_, known)| now < known.expires_at);
+        let scope = |known: &SessionRecord| match &known.basis {
+            BasisRecord::Token(token) => scope_of(token),
+            BasisRecord::Link { .. } => TokenScope::Other,
+        };
+        let has_ended = |known: &SessionRecord| known.ended.is_some() || scope(known) == TokenScope::Revoked;
         let is_sibling = |known: &SessionRecord| known.basis.shares_limit_with(&new.basis);
         let is_of_network = |known: &SessionRecord| known.network == new.network;
         let (most_siblings, is_link) = match new.basis {
@@ -114,6 +159,22 @@ impl Sessions {
             (MAX_NETWORK_SESSIONS, &is_of_network),
             (MAX_CLUSTER_SESSIONS, &|_| true),
         ];
+        if let venue @ TokenScope::Venue(_) = scope(new) {
+            let mut of_venue: Vec<_> = kept.extract_if(.., |(_, known)| scope(known) == venue).collect();
+            // Older versions may have stored more than the limit.
+            let excess = (of_venue.len() + 1).saturating_sub(MAX_VENUE_SESSIONS);
+            // A token at its own limit loses one of its own sessions, so that nobody else has to.
+            let is_token_full = of_venue.iter().filter(|(_, known)| is_sibling(known)).count() >= most_siblings;
+            of_venue.sort_by_key(|(_, known)| {
+                (
+                    !has_ended(known),
+                    !(is_token_full && is_sibling(known)),
+                    known.created.1,
+                )
+            });
+            removed.extend(of_venue.drain(..excess));
+            kept.extend(of_venue);
+        }
         for (most, counts) in limits {
             if kept.iter().filter(|(_, known)| counts(known)).count() < most {
                 continue;
@@ -121,8 +182,8 @@ impl Sessions {
             let (position, _) = kept
                 .iter()
                 .enumerate()
-                .filter(|(_, (_, known))| counts(known) && (known.ended.is_some() || may_displace(known)))
-                .min_by_key(|(_, (_, known))| (known.ended.is_none(), known.expires_at))?;
+                .filter(|(_, (_, known))| counts(known) && (has_ended(known) || may_displace(known)))
+                .min_by_key(|(_, (_, known))| (!has_ended(known), known.expires_at))?;
             removed.push(kept.remove(position));
         }
         Some(removed.into_iter().map(|(name, _)| name.clone()).collect())

@@ -96,6 +96,12 @@ impl Tokens {
         self.0.contains_key(name)
     }
 
+    /// The venues of a token; `None` if there is no such token, or it is revoked.
+    pub(super) fn venues(&self, name: &str) -> Option<&[String]> {
+        let token = self.0.get(name).filter(|token| token.revoked.is_none())?;
+        Some(&token.venues)
+    }
+
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }

@@ -24,16 +24,11 @@ use rotunda_sales::catalogue::venues::venue_catalogue;
 use rotunda_sales::gates::scanned_code::{self, ScannedCode};
 use rotunda_sales::views::{AsOf, BookingStatusName, ChannelName, Line, Money};
 use serde::Serialize;
-use tokio::time::{Duration, Instant};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::calendar::visits::{Page, VisitSelector, require_cluster_version};
-use crate::staff_queries::{self, unexpected_answer};
-
-/// An incomplete page is returned this long before the request's deadline: what was found so far is worth more than an
-/// error.
-const DEADLINE_MARGIN: Duration = Duration::from_secs(1);
+use crate::staff_queries::{self, is_late, unexpected_answer};
 
 /// Largest number of queries for one page of a search.
 const MAX_QUERIES: usize = 32;
@@ -233,10 +228,6 @@ fn respond(venue: &VenueInfo, data: Vec<VenueBooking<'_>>, next: Option<u64>, as
         as_of,
     };
     query_json(venue.shard, body.as_of.index, &body)
-}
-
-fn is_late(call: &Call) -> bool {
-    Instant::now() + DEADLINE_MARGIN > call.deadline
 }
 
 async fn of_visits(

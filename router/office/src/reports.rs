@@ -111,7 +111,8 @@ report! {
     /// Report sales minus refunds, by ticket type.
     ///
     /// A sale counts on the day on which it was made, from local midnight of the first day to the end of the last; at
-    /// most 366 days. The total equals that of the ledger's accounts `sales` and `tax` in the same time. In CSV,
+    /// most 366 days. The total equals that of the ledger's accounts `sales`, `donations` and `tax` in the same time;
+    /// the field `donations` has the part that was donated. The sale of gift cards is left out. In CSV,
     /// `gross`, `tax` and `net` are in minor units; the columns `gross_decimal` and so on have the same amounts as
     /// spreadsheets read them, for example `34.00`.
     revenue "/v1/venues/{venue}/reports/revenue" RevenueReport, revenue_report

@@ -8,6 +8,16 @@ use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::ORDERS;
 use rotunda_sales::views::AsOf;
+use tokio::time::{Duration, Instant};
+
+/// An incomplete result is returned this long before the request's deadline: what was found so far is worth more than
+/// an error.
+const DEADLINE_MARGIN: Duration = Duration::from_secs(1);
+
+/// Whether the request has no time left for another query.
+pub(crate) fn is_late(call: &Call) -> bool {
+    Instant::now() + DEADLINE_MARGIN > call.deadline
+}
 
 /// The venue of the path, if the caller may use the route there and the cluster answers these queries. Authorization
 /// comes first, so that unauthorized callers learn nothing about the cluster.

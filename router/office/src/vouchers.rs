@@ -2,7 +2,7 @@
 //! [`rotunda_sales::vouchers`] finds them by their codes, and [`rotunda_sales::orders`] redeems them.
 
 mod gift_cards;
-mod promo_codes;
+pub(crate) mod promo_codes;
 
 use rotunda_front::access;
 use rotunda_front::routes::Routes;

@@ -18,6 +18,7 @@ mod golden_script;
 mod http2;
 mod idempotency;
 mod invoices;
+mod large_orders;
 mod limits;
 mod load_balancers;
 mod memory;

@@ -285,3 +285,28 @@ async fn staff_requests_are_idempotent() {
     }
     assert_eq!(router.cluster.state_hash(), hash, "a replay changed something");
 }
+
+#[tokio::test]
+async fn revenue_less_donations_is_the_account_sales() {
+    let router = TestRouter::with_orders(config()).await;
+    let body = r#"{"venue":"lisbon-tides",
+        "lines":[{"slot":"general@2026-12-01T10:00+00:00","unit":"adult","quantity":2}],
+        "goods":[{"good":"donation","amount":{"amount":500,"currency":"EUR"}}]}"#;
+    let held = router.staff_post("/v1/bookings", &key(1), body).await.json();
+    let confirm = format!("/v1/bookings/{}/confirm", held["id"].as_str().unwrap());
+    assert_eq!(router.staff_post(&confirm, &key(2), "").await.status, 200);
+    let lines = router.ledger().await;
+    let credited = |account: &str| -> i64 {
+        let postings = lines.iter().flat_map(|line| line["postings"].as_array().unwrap());
+        let postings = postings.filter(|posting| posting["account"] == account);
+        postings.map(|posting| -number(&posting["amount"])).sum()
+    };
+    for report in ["revenue", "channels"] {
+        let path = format!("/v1/venues/lisbon-tides/reports/{report}?from=2026-11-22");
+        let shown = router.staff_get(&path).await.json();
+        let net = |field: &str| number(&shown[field]["net"]["amount"]);
+        assert_eq!((net("donations"), credited("donations")), (500, 500), "{report}");
+        assert_eq!(net("total") - net("donations"), credited("sales"), "{report}");
+        assert_eq!(number(&shown["total"]["tax"]["amount"]), credited("tax"), "{report}");
+    }
+}

@@ -334,3 +334,99 @@ async fn manager_who_signed_in_with_a_link_cannot_prolong_the_role() {
     assert_eq!(by(&router, MANAGER, "DELETE", &revoke, Value::Null).await.status, 200);
     assert_eq!(status("GET", CATALOGUE, Value::Null).await, 401);
 }
+
+/// Issues a token for a manager of one venue.
+async fn manager_of(router: &TestRouter, venue: &str) -> String {
+    let (path, name) = (format!("/v1/admin/venues/{venue}/staff"), format!("head-{venue}"));
+    bearer(&by(router, ADMIN, "POST", &path, json!({ "name": name, "role": "manager" })).await)
+}
+
+#[tokio::test]
+async fn manager_who_signed_in_with_a_link_revokes_links_but_no_token() {
+    let router = TestRouter::with_orders(config()).await;
+    let inviter = manager_of(&router, "lisbon-tides").await;
+    let links = "/v1/admin/venues/lisbon-tides/sign-in-links";
+    let invite = async |role: &str| {
+        let invitation = json!({ "name": role, "role": role });
+        by(&router, &inviter, "POST", links, invitation).await.json()
+    };
+    let (link, gate) = (invite("manager").await, invite("gate").await);
+    let session = call(&router, "POST", "/v1/session", &[], json!({ "code": link["code"] })).await;
+    let headers = sessions::staff(session.header("set-cookie").split(';').next().unwrap());
+    let list = call(&router, "GET", STAFF, &headers, Value::Null).await.json();
+    for (name, status) in [("head-lisbon-tides", 403), (gate["token"].as_str().unwrap(), 200)] {
+        let revoked = call(&router, "DELETE", &format!("{STAFF}/{name}"), &headers, Value::Null).await;
+        assert_eq!(revoked.status, status, "{name}");
+        let mut members = list["staff"].as_array().unwrap().iter();
+        let listed = members.find(|member| member["name"] == name).unwrap();
+        assert_eq!(listed["revocable"], status == 200, "{name}");
+    }
+    assert_eq!(by(&router, &inviter, "GET", STAFF, Value::Null).await.status, 200);
+}
+
+#[tokio::test]
+async fn audit_log_shows_only_the_promo_codes_that_the_reader_may_see() {
+    let router = TestRouter::with_orders(config()).await;
+    let tides = manager_of(&router, "lisbon-tides").await;
+    let azulejo = manager_of(&router, "lisbon-azulejo").await;
+    let codes = "/v1/admin/promo-codes";
+    for (token, code, status) in [
+        (tides.as_str(), "OURS", 201),
+        (&azulejo, "THEIRS", 201),
+        (&azulejo, "THEIRS", 409),
+        (MANAGER, "EVERYWHERE", 201),
+    ] {
+        let made = by(
+            &router,
+            token,
+            "POST",
+            codes,
+            json!({ "code": code, "basis_points": 10_000 }),
+        )
+        .await;
+        assert_eq!(made.status, status, "{code}");
+    }
+    for (token, code) in [(&azulejo, "THEIRS"), (&tides, "OURS")] {
+        let changed = by(
+            &router,
+            token,
+            "PATCH",
+            &format!("{codes}/{code}"),
+            json!({ "disabled": true }),
+        )
+        .await;
+        assert_eq!(changed.status, 200, "{code}");
+    }
+    let lines = async |token: &str| -> Vec<String> {
+        let log = by(&router, token, "GET", "/v1/venues/lisbon-tides/audit", Value::Null).await;
+        let log = log.json();
+        let lines = log["data"].as_array().unwrap().iter();
+        let lines = lines.filter(|line| line["operation"].as_str().unwrap().ends_with("promo_code"));
+        let shown = |line: &Value| {
+            let texts = [&line["about"], &line["actor"]["name"], &line["actor"]["address"]];
+            texts.map(|text| text.as_str().unwrap()).join(",")
+        };
+        lines.map(shown).collect()
+    };
+    let (made, changed) = (
+        "OURS,head-lisbon-tides,127.0.0.1",
+        "OURS disabled,head-lisbon-tides,127.0.0.1",
+    );
+    assert_eq!(lines(&tides).await, [made, ",,", ",,", ",,", ",,", changed]);
+    assert_eq!(lines(MANAGER).await[1], "THEIRS,head-lisbon-azulejo,127.0.0.1");
+}
+
+#[tokio::test]
+async fn one_manager_cannot_use_up_the_subscriptions_of_the_network() {
+    let router = TestRouter::with_contact_keys().await;
+    let tides = manager_of(&router, "lisbon-tides").await;
+    let tokyo = manager_of(&router, "tokyo-paper").await;
+    for (token, possible) in [(tokyo.as_str(), 32), (&tides, 4), (MANAGER, 4)] {
+        for made in 0..=possible {
+            let body = json!({ "url": "https://accounting.example.org/rotunda", "network": "meridian" });
+            let answer = by(&router, token, "POST", "/v1/subscriptions", body).await;
+            let expected = if made < possible { 201 } else { 422 };
+            assert_eq!(answer.status, expected, "{made} of {possible}: {:?}", answer.body);
+        }
+    }
+}

@@ -8,7 +8,7 @@ use crate::ids::VenueNo;
 use crate::query::{EventKind, EventPosition};
 use crate::time::Timestamp;
 
-/// Maximum number of subscriptions with the same home.
+/// Maximum number of subscriptions with the same home. Beyond it, the rules accept only a few for each venue.
 pub const MAX_SUBSCRIPTIONS: usize = 32;
 
 /// Maximum length of a subscription's URL, and of its description, in bytes.

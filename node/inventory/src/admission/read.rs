@@ -113,10 +113,8 @@ pub(crate) fn apply_scans(
             .find(|(known, _)| *known == slot_id)
             .and_then(|(_, slot)| slot.as_ref());
         let void = ticket.status == TicketStatus::Void;
-        let scans = scanned
-            .iter()
-            .find(|(known, _)| *known == number)
-            .map(|(_, scans)| scans);
+        let found = scanned.binary_search_by_key(&number, |(known, _)| *known);
+        let scans = found.ok().map(|position| &scanned[position].1);
         ticket.status = match scans {
             Some(scans) => verdicts::status(scans.terms(void), &scans.judge(void), time),
             None => verdicts::status(ticket_terms(catalogue, line, slot, void), &Default::default(), time),

@@ -1,5 +1,6 @@
 //! Finds a booking by its id or its reference.
 
+pub(super) mod by_age;
 pub(super) mod by_visit;
 pub(super) mod revision;
 pub(super) mod signed;

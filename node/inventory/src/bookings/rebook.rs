@@ -19,7 +19,7 @@ use super::line_visit::slot_of;
 use super::rows::{Booking, Line, Lines, PastIssue, RecordId};
 use super::settle::{Counter, settle};
 use super::tickets::{must_not_be_admitted, void_tickets};
-use super::{find_booking, views};
+use super::{find_booking, moved, views};
 use crate::catalogue::Catalogue;
 use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
 use crate::machine::{CommandError, PlaceMove, Transaction};
@@ -217,6 +217,7 @@ impl<'a> NewPlaces<'a> {
         }
         booking.past.push(past);
         booking.lines = self.lines;
+        moved::remember(transaction, id, booking)?;
         booking.set_tax_rates(self.tax_rates);
         booking.nonce = nonce;
         booking.first_number = self.first_number;

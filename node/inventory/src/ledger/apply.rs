@@ -1,12 +1,13 @@
 //! Posts sales, reversals and transfers to the journal. The commands that move money call this.
 
 use rotunda_booking::catalogue::GoodKind;
-use rotunda_booking::command::Channel;
+use rotunda_booking::command::{Channel, Rules};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::ledger::{Account, Posting, Reason, chain};
 use rotunda_booking::time::Timestamp;
 
 use super::rows::{Item, JournalEntry};
+use super::sums;
 use crate::bookings::Booking;
 use crate::catalogue::Catalogue;
 use crate::keys::Key;
@@ -257,5 +258,8 @@ fn append(transaction: &mut Transaction<'_>, venue: VenueNo, mut entry: JournalE
     entry.hash = chain(&counters.journal_hash, &entry.line(&catalogue.row, number));
     counters.journal_hash = entry.hash;
     transaction.append(Key::ledger(venue, number), &entry);
+    if transaction.rules >= Rules::V4 {
+        sums::add_new_line(transaction, (venue, &catalogue.row), number, &entry)?;
+    }
     Ok(())
 }

@@ -1,5 +1,7 @@
 //! Reads lines of the journal, by number or by time.
 
+use std::ops::RangeInclusive;
+
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::query::{Answer, MAX_LEDGER_LINES};
 use rotunda_booking::time::Timestamp;
@@ -36,7 +38,7 @@ pub(crate) fn last_line(rows: &dyn ReadRows, venue: VenueNo) -> Result<u64, Rows
     Ok(counters.next_journal - 1)
 }
 
-pub(crate) fn journal(rows: &dyn ReadRows, venue: VenueNo, number: u64) -> Result<JournalEntry, RowsError> {
+fn journal(rows: &dyn ReadRows, venue: VenueNo, number: u64) -> Result<JournalEntry, RowsError> {
     let key = Key::ledger(venue, number);
     let bytes = rows
         .get(&key)?
@@ -44,22 +46,24 @@ pub(crate) fn journal(rows: &dyn ReadRows, venue: VenueNo, number: u64) -> Resul
     decode_row(&key, &bytes)
 }
 
-/// Finds the first journal line at or after `from`, by binary search: log time never goes back, so lines are sorted by
-/// it.
+/// Finds the first of these journal lines that was posted at or after `from`, by binary search: log time never goes
+/// back, so lines are sorted by it. Returns the number after the range if there is none.
 pub(crate) fn first_line_since(
     rows: &dyn ReadRows,
     venue: VenueNo,
     from: Timestamp,
-    last: u64,
+    lines: RangeInclusive<u64>,
 ) -> Result<u64, RowsError> {
-    let (mut low, mut high) = (1, last.saturating_add(1));
+    let (mut low, mut high) = (*lines.start(), lines.end().saturating_add(1));
+    // The first line is tried first, so that a period without lines costs one read.
+    let mut tried = low;
     while low < high {
-        let middle = low + (high - low) / 2;
-        if journal(rows, venue, middle)?.at < from {
-            low = middle + 1;
+        if journal(rows, venue, tried)?.at < from {
+            low = tried + 1;
         } else {
-            high = middle;
+            high = tried;
         }
+        tried = low.midpoint(high);
     }
     Ok(low)
 }

@@ -1,4 +1,4 @@
-//! Rows that are written once and that no command reads before they are in the store. They are buffered and then
+//! Rows that are written once and that commands seldom read before they are in the store. They are buffered and then
 //! written in key order, because the memtable of the store inserts a row fastest right after its predecessor. All
 //! values share one buffer, so a row costs no allocation.
 
@@ -59,6 +59,13 @@ impl AppendedRows {
             }
         };
         &mut self.tables[position].1
+    }
+
+    /// The value of a row that waits to be written.
+    pub(crate) fn get(&self, key: Key) -> Option<&[u8]> {
+        let (_, changes) = self.tables.iter().find(|(table, _)| *table == key[0])?;
+        let (_, value) = changes.iter().rfind(|(known, _)| known[..] == key[..])?;
+        Some(&self.values[value.clone()?])
     }
 
     /// Whether the buffer has reached the capacity that it keeps.

@@ -15,9 +15,11 @@ use super::cache::Cache;
 use super::hash::StateHash;
 use super::transaction::Transaction;
 use crate::admission::{DeviceScan, Footfall, FootfallId, ProductFootfall, ScanHistory, VoidTickets};
+use crate::bookings::OldestMoved;
 use crate::drawers::Drawer;
 use crate::invoices::{BookingDocuments, DocumentCounters, RecipientHistory, RecipientRow, TaxBalances};
 use crate::keys::{self, Key, Table};
+use crate::ledger::{LedgerSums, SumsStart};
 use crate::orders::{ContactRevision, ContactRow, TaskRow};
 use crate::owed::LinesRead;
 use crate::relay::{Deliveries, VisitId, VisitRow};
@@ -29,6 +31,9 @@ use crate::vouchers::{GiftCardCount, GiftCardNumber};
 
 /// Rows of each kind that stay cached after a write.
 const KEPT: usize = 1_024;
+
+/// The same for kinds of rows that have some kilobytes.
+const KEPT_MEDIUM: usize = 128;
 
 /// The same for kinds of rows that can have tens of kilobytes.
 const KEPT_LARGE: usize = 16;
@@ -42,6 +47,9 @@ pub(crate) struct RowCaches {
     voids: Cache<VoidTickets>,
     tours: Cache<Tour>,
     keys: Cache<TicketKeys>,
+    ledger_sums: Cache<LedgerSums>,
+    sums_starts: Cache<SumsStart>,
+    oldest_moved: Cache<OldestMoved>,
     drawers: Cache<Drawer>,
     owed: Cache<Owed>,
     owed_lines_read: Cache<LinesRead>,
@@ -104,6 +112,9 @@ cached_rows! {
     VoidTickets voids KEPT;
     Tour tours KEPT;
     TicketKeys keys KEPT;
+    LedgerSums ledger_sums KEPT_MEDIUM;
+    SumsStart sums_starts KEPT;
+    OldestMoved oldest_moved KEPT;
     Drawer drawers KEPT;
     Owed owed KEPT;
     LinesRead owed_lines_read KEPT;
@@ -173,6 +184,17 @@ impl Transaction<'_> {
         venue: VenueNo,
         id: impl Fn(u64) -> T::Id,
     ) -> Result<usize, RowsError> {
+        self.count_rows_where::<T>(table, venue, id, |_| true)
+    }
+
+    /// Like [`Transaction::count_rows`], for the rows that meet a condition.
+    pub(crate) fn count_rows_where<T: CachedRow>(
+        &mut self,
+        table: Table,
+        venue: VenueNo,
+        id: impl Fn(u64) -> T::Id,
+        counts: impl Fn(&T) -> bool,
+    ) -> Result<usize, RowsError> {
         let changed = T::cache(&mut self.inventory.row_caches).dirty_ids_in(id(0)..=id(u64::MAX));
         let mut ids: BTreeSet<T::Id> = changed.collect();
         let (from, to) = Key::of_venue(table, venue);
@@ -182,7 +204,7 @@ impl Transaction<'_> {
         })?;
         let mut count = 0;
         for id in ids {
-            count += usize::from(self.row::<T>(id)?.is_some());
+            count += usize::from(self.row::<T>(id)?.is_some_and(&counts));
         }
         Ok(count)
     }

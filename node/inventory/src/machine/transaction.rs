@@ -23,7 +23,7 @@ use crate::outbox::PendingEvents;
 use crate::probes::Reserve;
 use crate::rows::{Rows, RowsError};
 use crate::slots::{BuildingHour, BuildingHourId, GuideHour, GuideHourId, PlanRow, PoolRows, Slot, SlotId};
-use crate::values::{damaged, encode_row, read_row};
+use crate::values::{damaged, decode_row, encode_row, read_row};
 
 /// Sequence numbers and serials derived from the clock count from the start of 2026.
 const NUMBERS_SINCE: Timestamp = Timestamp(1_767_225_600_000);
@@ -237,6 +237,14 @@ impl Transaction<'_> {
     /// Writes a new row that is not read again within the entry.
     pub(crate) fn append<T: Wire>(&mut self, key: Key, value: &T) {
         self.inventory.appended.put(&mut self.inventory.hash, key, value);
+    }
+
+    /// Reads a row that was appended and is never removed, whether it is written yet or not.
+    pub(crate) fn appended_row<T: Wire>(&self, key: Key) -> Result<T, RowsError> {
+        let stored = self.rows.get(&key)?;
+        let value = stored.as_deref().or_else(|| self.inventory.appended.get(key));
+        let value = value.ok_or_else(|| damaged(&key, "the row is missing".to_owned()))?;
+        decode_row(&key, value)
     }
 
     /// Removes a row that an earlier entry appended and that is stored as `value`. An entry must not remove the same

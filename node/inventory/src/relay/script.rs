@@ -6,7 +6,7 @@
 //! checkpoint ... undelivered=2:a@10:05,3:b    event 2 of subject a is due at 10:05, event 3 is parked; `parked*9`
 //! checkpoint ... delivered=3 failed=1 detail=timeout    numbers of attempts, and the text of the failed ones
 //! rewind mail [to=2] [start=1], forget mail, remind 1440 (minutes before the visit)
-//! subscribe s1 URL [kinds=booking.held,slot.changed] [description=Books] [notify=it@example.org]
+//! subscribe s1 URL [kinds=booking.held,slot.changed] [description=Books] [notify=it@example.org] [only=2]
 //! edit s1 [url=] [kinds=] [description=] [notify=ADDRESS|none] [enabled=true|false]
 //! rotate s1 SECRET 60, disable s1 gone|failing 2, rekey s1 6 2    60: minutes of overlap; 6: key; 2: revision
 //! unsubscribe s1, template confirmation/de [subject=] [text=] [html=] [reply_to=]
@@ -133,7 +133,7 @@ impl World {
                     kinds: kinds(words).unwrap_or_default(),
                 },
                 network: None,
-                venues: Vec::new(),
+                venues: Vec::from_iter(option(words, "only").map(|number| VenueNo(number.parse().unwrap()))),
                 starts: Vec::new(),
                 secrets: Secrets {
                     current: sealed_contact("first"),

@@ -1,5 +1,6 @@
 //! Makes, changes and deletes subscriptions. Routers have validated the URL and encrypted the secrets.
 
+use rotunda_booking::command::Rules;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Refusal, RefusalCode};
 use rotunda_booking::relay::{
@@ -13,19 +14,19 @@ use crate::keys::Table;
 use crate::machine::{CommandError, Transaction};
 use crate::outbox::{self, Event};
 
+/// Subscriptions that each venue, and a network as a whole, can have even if others have used up [`MAX_SUBSCRIPTIONS`].
+const RESERVED_SUBSCRIPTIONS: usize = 4;
+
+/// Maximum number of subscriptions with the same home, including reserved ones. One query returns them all.
+const MAX_WITH_RESERVED: usize = 256;
+
 pub(super) fn subscribe(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
     new: &NewSubscription,
 ) -> Result<RelayOutcome, CommandError> {
     check_texts([&new.target.url, &new.target.description])?;
-    if transaction.count_rows::<Subscription>(Table::Subscription, venue, |seq| RecordId { venue, seq })?
-        >= MAX_SUBSCRIPTIONS
-    {
-        return Err(too_large(format!(
-            "there are {MAX_SUBSCRIPTIONS} subscriptions already; delete one"
-        )));
-    }
+    must_have_room(transaction, venue, new)?;
     let id = transaction.next_record(venue);
     let NewSubscription {
         target,
@@ -51,6 +52,37 @@ pub(super) fn subscribe(
     };
     *transaction.row_mut::<Subscription>(id)? = Some(subscription.clone());
     Ok(RelayOutcome::Subscription(subscription))
+}
+
+/// A manager of one venue sees only its subscriptions, and cannot delete those of others. So others must not be able to
+/// take all room.
+fn must_have_room(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    new: &NewSubscription,
+) -> Result<(), CommandError> {
+    let id = |seq| RecordId { venue, seq };
+    let all = transaction.count_rows::<Subscription>(Table::Subscription, venue, id)?;
+    if all < MAX_SUBSCRIPTIONS {
+        return Ok(());
+    }
+    let detail = if transaction.rules < Rules::V4 {
+        format!("there are {MAX_SUBSCRIPTIONS} subscriptions already; delete one")
+    } else if all >= MAX_WITH_RESERVED {
+        format!("the network has {all} subscriptions already; delete one, or ask a manager of the network to do so")
+    } else if new.venues.len() > 1 {
+        format!("the network has {all} subscriptions already; subscribe for each venue separately")
+    } else {
+        let is_sibling = |known: &Subscription| (&known.network, &known.venues) == (&new.network, &new.venues);
+        match transaction.count_rows_where::<Subscription>(Table::Subscription, venue, id, is_sibling)? {
+            ..RESERVED_SUBSCRIPTIONS => return Ok(()),
+            siblings => format!(
+                "there are {siblings} subscriptions for the same venues already, and {RESERVED_SUBSCRIPTIONS} are \
+                 possible once the network has {MAX_SUBSCRIPTIONS}; delete one"
+            ),
+        }
+    };
+    Err(too_large(detail))
 }
 
 pub(super) fn change(

@@ -1,24 +1,19 @@
-//! Answers the queries for footfall, sales, payments and no-shows. Each report reads one consistent state, so its
-//! amounts match the ledger at the same log index.
+//! Answers the queries for footfall and no-shows. They read the slots and the counts by hour of at most a year, however
+//! many tickets were sold.
 
 use std::collections::BTreeMap;
 
 use rotunda_booking::admission::FootfallView;
-use rotunda_booking::catalogue::GoodKind;
-use rotunda_booking::command::Channel;
-use rotunda_booking::goods;
 use rotunda_booking::ids::VenueNo;
-use rotunda_booking::ledger::{Account, Reason};
-use rotunda_booking::query::{Answer, DayOfPayments, MAX_REPORT_DAYS, NoShowRow, SalesRow};
+use rotunda_booking::query::{Answer, MAX_REPORT_DAYS, NoShowRow};
 use rotunda_booking::time::{HOUR, ServiceDay, Timestamp};
 
 use crate::admission::Footfall;
-use crate::catalogue::{Catalogue, VenueRow, read_catalogue};
+use crate::catalogue::{Catalogue, read_catalogue};
 use crate::keys::{self, Key};
-use crate::ledger::{Item, JournalEntry, first_line_since, journal, last_line};
 use crate::rows::{ReadRows, RowsError};
 use crate::slots::{Slot, SlotId, slots_of};
-use crate::values::{read_clock, read_row, scan_rows};
+use crate::values::{read_clock, scan_rows};
 
 /// Limits the range to the maximum length of a report.
 fn limit_days(from: ServiceDay, to: ServiceDay) -> (ServiceDay, ServiceDay) {
@@ -136,108 +131,4 @@ pub(crate) fn no_shows(
         rows: rows.collect(),
         time,
     }))
-}
-
-pub(crate) fn sales(
-    rows: &dyn ReadRows,
-    venue: VenueNo,
-    from: Timestamp,
-    to: Timestamp,
-) -> Result<Option<Answer>, RowsError> {
-    let Some(row) = read_row::<VenueRow>(rows, venue)? else {
-        return Ok(None);
-    };
-    let last = last_line(rows, venue)?;
-    let mut sums: BTreeMap<(u16, u16, u8), SalesRow> = BTreeMap::new();
-    for number in first_line_since(rows, venue, from, last)?..=last {
-        let entry = journal(rows, venue, number)?;
-        if entry.at >= to {
-            break;
-        }
-        if entry.reason == Reason::DrawerClosed {
-            continue;
-        }
-        // The sale of a gift card is no revenue. The tickets and goods that the card pays for are.
-        let is_revenue = |item: &Item| row.name(item.product) != goods::ledger_name(GoodKind::GiftCard);
-        for item in entry.items.into_iter().filter(is_revenue) {
-            let sum = sums
-                .entry((item.product, item.unit, entry.channel as u8))
-                .or_insert_with(|| empty_sales_row(&row, item.product, item.unit, entry.channel));
-            sum.quantity = sum.quantity.saturating_add(item.quantity);
-            sum.gross = sum.gross.saturating_add(item.total);
-            sum.tax = sum.tax.saturating_add(item.tax);
-        }
-    }
-    let mut sales: Vec<SalesRow> = sums.into_values().collect();
-    sales.sort_by(|one, other| {
-        (&one.product, &one.unit, one.channel).cmp(&(&other.product, &other.unit, other.channel))
-    });
-    Ok(Some(Answer::Sales {
-        currency: row.currency,
-        rows: sales,
-        time: read_clock(rows)?.unwrap_or_default(),
-    }))
-}
-
-fn empty_sales_row(row: &VenueRow, product: u16, unit: u16, channel: Channel) -> SalesRow {
-    SalesRow {
-        product: row.name(product).to_owned(),
-        unit: row.name(unit).to_owned(),
-        channel,
-        quantity: 0,
-        gross: 0,
-        tax: 0,
-    }
-}
-
-pub(crate) fn payments(
-    rows: &dyn ReadRows,
-    venue: VenueNo,
-    midnights: &[Timestamp],
-) -> Result<Option<Answer>, RowsError> {
-    let Some(row) = read_row::<VenueRow>(rows, venue)? else {
-        return Ok(None);
-    };
-    let mut days = Vec::new();
-    if let Some((start, ends)) = midnights.split_first() {
-        let last = last_line(rows, venue)?;
-        let mut number = first_line_since(rows, venue, *start, last)?;
-        for end in ends.iter().take(MAX_REPORT_DAYS as usize) {
-            let mut day = DayOfPayments::default();
-            while number <= last {
-                let entry = journal(rows, venue, number)?;
-                if entry.at >= *end {
-                    break;
-                }
-                add_payments(&mut day, &entry);
-                number += 1;
-            }
-            days.push(day);
-        }
-    }
-    Ok(Some(Answer::Payments {
-        currency: row.currency,
-        days,
-        time: read_clock(rows)?.unwrap_or_default(),
-    }))
-}
-
-fn add_payments(day: &mut DayOfPayments, entry: &JournalEntry) {
-    for posting in &entry.postings {
-        let amount = posting.amount;
-        match (posting.account, entry.reason) {
-            (Account::Clearing, _) => day.owed_by_venues = day.owed_by_venues.saturating_add(amount),
-            (Account::Provider, Reason::Payment) => {
-                day.payments += 1;
-                day.captured = day.captured.saturating_add(amount);
-            }
-            (Account::Provider, Reason::Fee) => day.fees = day.fees.saturating_sub(amount),
-            (Account::Provider, _) if amount < 0 => {
-                day.refunds += 1;
-                day.refunded = day.refunded.saturating_sub(amount);
-            }
-            (Account::Provider, _) => day.undelivered = day.undelivered.saturating_add(amount),
-            _ => {}
-        }
-    }
 }

@@ -17,13 +17,17 @@ use crate::bookings::{Booking, Record, RecordId};
 use crate::catalogue::{Catalogue, read_catalogue};
 use crate::drawers::{Drawer, views};
 use crate::keys::{self, Key, Table};
-use crate::rows::{ReadRows, RowsError, try_scan};
+use crate::ledger::periods;
+use crate::reports::{day_of_payments, sales_rows};
+use crate::rows::{MeteredRows, PAGE_BUDGET, ReadRows, RowsError, try_scan};
 use crate::slots::{LoadedHours, Slot, SlotId, pools, slots_of};
 use crate::values::{checked_row, read_clock, scan_rows};
 
-/// Maximum number of records or journal lines that one query examines, which takes about a tenth of a second. Tests use
-/// a small number, so that short scripts need several queries.
-const MAX_EXAMINED: u64 = if cfg!(test) { 8 } else { 65_536 };
+/// The work of one query that can be continued. Tests use a small number, so that short scripts need several queries.
+const BUDGET: u64 = if cfg!(test) { 64 } else { PAGE_BUDGET };
+
+/// Maximum number of drawers that are compared for a list. Drawers are never deleted, but a venue reuses their ids.
+const MAX_EXAMINED_DRAWERS: usize = 50_000;
 
 /// Maximum number of records that [`newest_first`] reads with one scan.
 const RECORDS_PER_SCAN: u64 = if cfg!(test) { 3 } else { 512 };
@@ -33,6 +37,8 @@ pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &StaffQuery) ->
         return Ok(None);
     };
     let time = read_clock(rows)?.unwrap_or_default();
+    let rows = &MeteredRows::new(rows, BUDGET);
+    let names = &catalogue.row;
     let at = Venue {
         rows,
         number: venue,
@@ -41,7 +47,30 @@ pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &StaffQuery) ->
     };
     let answer = match query {
         StaffQuery::Slots { from, to, only_booked } => slots(&at, *from, *to, *only_booked)?,
-        StaffQuery::Takings { bounds, after } => takings::takings(&at, bounds, *after)?,
+        StaffQuery::Takings { bounds, after } => {
+            let page = periods(rows, (venue, names), bounds, *after)?;
+            StaffAnswer::Takings {
+                periods: page.sums.iter().map(|sums| takings::takings(names, sums)).collect(),
+                through: page.through,
+                more: page.more,
+            }
+        }
+        StaffQuery::Sales { from, to, after } => {
+            let page = periods(rows, (venue, names), &[*from, *to], *after)?;
+            StaffAnswer::Sales {
+                currency: names.currency.clone(),
+                rows: sales_rows(names, &page.sums),
+                next: page.more.then_some(page.through),
+            }
+        }
+        StaffQuery::Payments { midnights, after } => {
+            let page = periods(rows, (venue, names), midnights, *after)?;
+            StaffAnswer::Payments {
+                currency: names.currency.clone(),
+                days: page.sums.iter().map(day_of_payments).collect(),
+                next: page.more.then_some(page.through),
+            }
+        }
         StaffQuery::Booked {
             slots,
             only_units,
@@ -59,7 +88,7 @@ pub(crate) fn answer(rows: &dyn ReadRows, venue: VenueNo, query: &StaffQuery) ->
 
 /// The venue that is queried.
 struct Venue<'a> {
-    rows: &'a dyn ReadRows,
+    rows: &'a MeteredRows<'a>,
     number: VenueNo,
     catalogue: &'a Catalogue,
     /// Log time of the state.
@@ -140,7 +169,13 @@ fn of_former_product(product: &str, start: Timestamp, slot: &Slot) -> SlotView {
 fn drawers(venue: &Venue<'_>) -> Result<StaffAnswer, RowsError> {
     let (from, to) = Key::of_venue(Table::Drawer, venue.number);
     let mut drawers = Vec::new();
-    scan_rows::<Drawer>(venue.rows, &from, &to, |_, drawer| drawers.push(drawer))?;
+    try_scan(venue.rows, &from, &to, |key, value| {
+        drawers.push(checked_row::<Drawer>(key, value)?);
+        Ok(match drawers.len() {
+            MAX_EXAMINED_DRAWERS => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(()),
+        })
+    })?;
     drawers.sort_by_key(|drawer| (drawer.closed_at.is_some(), Reverse(drawer.opened_at)));
     let view = |drawer| views::drawer(drawer, venue.catalogue.row.currency.clone());
     Ok(StaffAnswer::Drawers(
@@ -148,8 +183,8 @@ fn drawers(venue: &Venue<'_>) -> Result<StaffAnswer, RowsError> {
     ))
 }
 
-/// Calls `visit` for the bookings with these sequence numbers, newest first, until it breaks or about
-/// [`MAX_EXAMINED`] records were read. Returns the end of the range that is left, unless that is empty.
+/// Calls `visit` for the bookings with these sequence numbers, newest first, until it breaks or the records and the
+/// reads of `visit` have spent the budget. Returns the end of the range that is left, unless that is empty.
 fn newest_first(
     venue: &Venue<'_>,
     seqs: Range<u64>,
@@ -157,8 +192,9 @@ fn newest_first(
 ) -> Result<Option<u64>, RowsError> {
     // The store scans only forwards, so this reads one window of numbers after the other. Sequence numbers advance with
     // time even if nobody books, so the width of the windows adapts to how many records they have.
-    let (mut end, mut width, mut examined) = (seqs.end, RECORDS_PER_SCAN, 0);
-    while end > seqs.start && examined < MAX_EXAMINED {
+    let (mut end, mut width) = (seqs.end, RECORDS_PER_SCAN);
+    venue.rows.restart();
+    while end > seqs.start {
         let start = seqs.start.max(end.saturating_sub(width));
         let Some(records) = few_records(venue, start..end)? else {
             width = RECORDS_PER_SCAN.max((end - start) / 4);
@@ -167,7 +203,7 @@ fn newest_first(
         let count = records.len() as u64;
         for (seq, record) in records.into_iter().rev() {
             if let Record::Booking(booking) = record
-                && visit(seq, booking)?.is_break()
+                && (visit(seq, booking)?.is_break() || venue.rows.is_spent())
             {
                 return Ok(Some(seq).filter(|seq| *seq > seqs.start));
             }
@@ -175,7 +211,11 @@ fn newest_first(
         if count <= RECORDS_PER_SCAN / 2 {
             width = width.saturating_mul(2);
         }
-        (end, examined) = (start, examined + count);
+        end = start;
+        // The next query would begin with a narrow window again, so a gap is crossed to its end.
+        if count > 0 && venue.rows.is_spent() {
+            break;
+        }
     }
     Ok(Some(end).filter(|end| *end > seqs.start))
 }

@@ -1,7 +1,15 @@
-//! The retry loop of one query. It works like the loop for commands, but a query changes nothing. So an overdue attempt
-//! is cancelled, and a query without an answer at the deadline ends with `Unavailable`, never with `Unknown`.
+//! The retry loop of one query. It works like the loop for commands: an overdue attempt stays in flight while other
+//! replicas are tried, and its late answer counts. Otherwise a query that is slower than an attempt could never end, and
+//! each retry would add to the leader's work. A query changes nothing, so without an answer at the deadline it ends with
+//! `Unavailable`, never with `Unknown`.
+
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::task::Poll;
 
 use bytes::Bytes;
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use rotunda_booking::codec;
 use rotunda_booking::ids::VenueNo;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -9,11 +17,12 @@ use tonic::{Code, Status};
 
 use super::metrics::AttemptOutcome;
 use super::retry::{AttemptError, RetryDecision, RetryState};
+use super::submit::REPEAT_AFTER_TIMEOUTS;
 use super::{Answered, Inner};
 use crate::error::ClientError;
 use crate::proto::booking::{QueryReply, QueryRequest};
 use crate::rejection::Rejection;
-use crate::shard_map::{ShardInfo, ShardMap};
+use crate::shard_map::ShardMap;
 
 /// A query as sent to any node.
 #[derive(Clone, Debug)]
@@ -33,8 +42,8 @@ pub(super) async fn query(
     deadline: Instant,
 ) -> Result<Answered, ClientError> {
     inner.ready(deadline).await?;
-    let mut retry = RetryState::default();
-    loop {
+    let (mut retry, mut overdue) = (RetryState::default(), Overdue::default());
+    let (node, answered) = loop {
         let now = Instant::now();
         if now >= deadline {
             return Err(ClientError::Unavailable);
@@ -44,57 +53,95 @@ pub(super) async fn query(
         if retry.doubts_map(shard, &inner.leaders, now) {
             inner.map.doubt();
         }
-        let decision = match retry.choose_replica(&map, shard, &inner.leaders, now, |_| false) {
+        let decision = match retry.choose_replica(&map, shard, &inner.leaders, now, |node| overdue.is_busy(node, now)) {
             None => RetryDecision::Pause(retry.pause()),
             Some(node) => {
-                let until = deadline.min(now + inner.attempt_timeout);
-                match attempt(inner, &map, shard, node, query.clone(), until).await {
-                    Ok(answered) => {
-                        inner.metrics.count_attempt(AttemptOutcome::Answered);
-                        inner.leaders.record_leader(shard.id, node);
-                        return Ok(answered);
+                let mut reply = attempt(inner, Arc::clone(&map), (shard.id, shard.epoch), node, query.clone()).boxed();
+                let in_time = tokio::select! {
+                    biased;
+                    late = overdue.answer() => break late,
+                    in_time = timeout_at(deadline.min(now + inner.attempt_timeout), &mut reply) => in_time,
+                };
+                let error = match in_time {
+                    Ok(Ok(answered)) => break (node, answered),
+                    Ok(Err(error)) => error,
+                    Err(_) => {
+                        let repeat_at = now + inner.attempt_timeout * REPEAT_AFTER_TIMEOUTS;
+                        overdue.0.push(OverdueAttempt { node, repeat_at, reply });
+                        AttemptError::TimedOut
                     }
-                    Err(error) => {
-                        tracing::debug!(node, shard = shard.id, ?error, "query failed");
-                        inner.metrics.count_attempt(error.outcome());
-                        retry.next_step(
-                            &error,
-                            node,
-                            shard.replicas.len(),
-                            &inner.leaders,
-                            shard.id,
-                            Instant::now(),
-                        )
-                    }
-                }
+                };
+                tracing::debug!(node, shard = shard.id, ?error, "query failed");
+                inner.metrics.count_attempt(error.outcome());
+                let replicas = shard.replicas.len();
+                retry.next_step(&error, node, replicas, &inner.leaders, shard.id, Instant::now())
             }
         };
-        inner.apply(decision, map.version(), deadline).await?;
+        tokio::select! {
+            biased;
+            late = overdue.answer() => break late,
+            applied = inner.apply(decision, map.version(), deadline) => applied?,
+        }
+    };
+    inner.metrics.count_attempt(AttemptOutcome::Answered);
+    inner.leaders.record_leader(answered.shard, node);
+    Ok(answered)
+}
+
+/// The attempts that were not answered in time. A node gets at most one in [`REPEAT_AFTER_TIMEOUTS`] attempt timeouts,
+/// so the deadline limits their number.
+#[derive(Default)]
+struct Overdue<'a>(Vec<OverdueAttempt<'a>>);
+
+struct OverdueAttempt<'a> {
+    node: u32,
+    /// When the node may be tried again, because it may have lost the query.
+    repeat_at: Instant,
+    reply: BoxFuture<'a, Result<Answered, AttemptError>>,
+}
+
+impl Overdue<'_> {
+    fn is_busy(&self, node: u32, now: Instant) -> bool {
+        self.0.iter().any(|known| known.node == node && now < known.repeat_at)
+    }
+
+    /// Waits for the first answer, and returns it with its node. Attempts that fail are dropped, so that their nodes are
+    /// tried again. Can be cancelled.
+    async fn answer(&mut self) -> (u32, Answered) {
+        poll_fn(|context| {
+            let mut answer = Poll::Pending;
+            self.0.retain_mut(|attempt| match attempt.reply.poll_unpin(context) {
+                Poll::Pending => true,
+                Poll::Ready(Err(_)) => false,
+                Poll::Ready(Ok(answered)) => {
+                    answer = Poll::Ready((attempt.node, answered));
+                    false
+                }
+            });
+            answer
+        })
+        .await
     }
 }
 
 async fn attempt(
     inner: &Inner,
-    map: &ShardMap,
-    shard: &ShardInfo,
+    map: Arc<ShardMap>,
+    (shard, epoch): (u64, u64),
     node: u32,
     query: EncodedQuery,
-    until: Instant,
 ) -> Result<Answered, AttemptError> {
-    let connection = inner.connections.to(map, node).ok_or(AttemptError::Unreachable)?;
+    let connection = inner.connections.to(&map, node).ok_or(AttemptError::Unreachable)?;
     let EncodedQuery { query, at_least, trace } = query;
     let request = QueryRequest {
-        shard: shard.id,
-        epoch: shard.epoch,
+        shard,
+        epoch,
         query,
         at_least,
         trace,
     };
-    let reply = match timeout_at(until, connection.query_client().query(request)).await {
-        Err(_) => return Err(AttemptError::TimedOut),
-        Ok(Err(status)) => return Err(attempt_error(&status)),
-        Ok(Ok(response)) => response.into_inner(),
-    };
+    let reply = connection.query_client().query(request).await;
+    let reply = reply.map_err(|status| attempt_error(&status))?.into_inner();
     let QueryReply {
         index,
         answer,
@@ -109,11 +156,7 @@ async fn attempt(
         }));
     }
     match codec::decode_answer(&answer) {
-        Ok(answer) => Ok(Answered {
-            shard: shard.id,
-            index,
-            answer,
-        }),
+        Ok(answer) => Ok(Answered { shard, index, answer }),
         Err(error) => {
             let detail = format!("the answer of node {node} cannot be decoded ({error}); does it run another release?");
             Err(AttemptError::Rejected(Rejection::malformed(detail)))

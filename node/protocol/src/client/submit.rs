@@ -27,7 +27,7 @@ use crate::trace_context::TraceContext;
 
 /// After this many attempt timeouts without an answer, the same node may be tried again: if it has lost the call,
 /// waiting longer does not help.
-const REPEAT_AFTER_TIMEOUTS: u32 = 4;
+pub(super) const REPEAT_AFTER_TIMEOUTS: u32 = 4;
 
 /// Why an attempt returned no reply.
 enum AttemptFailure {

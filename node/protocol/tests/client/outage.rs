@@ -6,7 +6,7 @@ use rotunda_protocol::client::{ClientConfig, ClientError, ClusterClient};
 use rotunda_protocol::rejection::Rejection;
 use tokio::time::Instant;
 
-use crate::fake::{Action, Cluster, FakeNode, Latch, answered, command, venue_query};
+use crate::fake::{Action, Cluster, FakeNode, Latch, answered, command, rejected, venue_query};
 use crate::{NO_TIMEOUT, client, client_of_leader_1, far_deadline, near_deadline, wait_until};
 
 #[tokio::test]
@@ -153,4 +153,29 @@ async fn a_query_bypasses_a_dead_and_a_failing_node() {
     for _ in 0..5 {
         client.query(&venue_query(), None, far_deadline()).await.unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_query_that_takes_longer_than_an_attempt_is_still_answered() {
+    let cluster = Cluster::start();
+    let client = client_of_leader_1(&cluster, Duration::from_millis(300)).await;
+    // The leader answers only after the client has turned to another node, and it answers only once.
+    let (asked, is_asked) = std::sync::mpsc::sync_channel(1);
+    let mut is_asked = Some(is_asked);
+    cluster.node(1).on_query(move |_| match is_asked.take() {
+        Some(is_asked) => is_asked
+            .recv()
+            .map(|()| answered(7))
+            .map_err(|_| tonic::Status::aborted("")),
+        None => Err(tonic::Status::invalid_argument("the query was begun again")),
+    });
+    for node in [2, 3] {
+        let asked = asked.clone();
+        cluster.node(node).on_query(move |_| {
+            let _ = asked.try_send(());
+            Ok(rejected(&Rejection::not_leader(Some(1))))
+        });
+    }
+    let answer = client.query(&venue_query(), None, far_deadline()).await.unwrap();
+    assert_eq!(answer.index, 7);
 }

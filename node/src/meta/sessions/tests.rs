@@ -6,9 +6,8 @@ use rotunda_protocol::token::TokenOutcome::{Done, NameTaken, TooMany, Unknown};
 use rotunda_protocol::version::SESSIONS;
 
 use super::*;
-use crate::meta::command::MetaCommand;
+use crate::meta::command::{MetaCommand, TokenGrant};
 use crate::meta::machine::{rows_of, state_of};
-use crate::meta::map::MetaState;
 
 /// How long the links and sessions of these tests last at first.
 const LIFETIME: i64 = 100_000;
@@ -141,4 +140,56 @@ fn sessions_need_their_cluster_version_and_survive_a_restart() {
         Ok(found.map(|(_, row)| Bytes::from(row.clone())))
     };
     assert_eq!(state_of(get).unwrap(), Some(state));
+}
+
+/// A cluster of this version in which the 64 tokens of the venue `v` have taken all sessions of their network.
+fn filled_by_one_venue(version: u32) -> MetaState {
+    let mut state = MetaState::default();
+    assert!(state.cluster_version.raise(version, "anna".into(), 0, &BTreeMap::new()));
+    let tokens = (0..64).map(|number| (format!("v-{number}"), "v"));
+    for (name, venue) in tokens.chain([("bert".to_owned(), "w")]) {
+        state.tokens.insert(TokenGrant {
+            name,
+            role: 2,
+            venues: vec![venue.to_owned()],
+            digest: [0; 32],
+            by: "anna".to_owned(),
+            at: 0,
+        });
+    }
+    let record = |at: i64| (format!("v.{at}"), session(&format!("v-{}", at % 64), at));
+    let records = (0..).take(MAX_NETWORK_SESSIONS).map(record);
+    state.sessions.0.make_mut().extend(records);
+    state
+}
+
+fn sign_in(state: &mut MetaState, token: &str, at: i64) -> Option<TokenOutcome> {
+    let (name, session) = (format!("{token}.{at}"), session(token, at));
+    state.apply(1, MetaCommand::OpenSession { name, session }).token
+}
+
+#[test]
+fn the_tokens_of_one_venue_cannot_use_up_the_sessions_of_the_network() {
+    for (version, outcome, left) in [
+        (SESSIONS, TooMany, MAX_NETWORK_SESSIONS),
+        (RULES_V4, Done, MAX_VENUE_SESSIONS + 1),
+    ] {
+        let mut state = filled_by_one_venue(version);
+        for at in 5_000..5_003 {
+            assert_eq!(sign_in(&mut state, "v-1", at), Some(Done));
+        }
+        assert_eq!(sign_in(&mut state, "bert", 5_003), Some(outcome));
+        assert_eq!(state.sessions.0.len(), left);
+        assert!(state.sessions.0.contains_key("v-1.5000") && state.sessions.0.contains_key("v.3999"));
+    }
+}
+
+#[test]
+fn sessions_of_revoked_tokens_make_room() {
+    for (version, outcome) in [(SESSIONS, TooMany), (RULES_V4, Done)] {
+        let mut state = filled_by_one_venue(version);
+        state.tokens.revoke("v-7", "anna".into(), 5_000);
+        assert_eq!(sign_in(&mut state, "bert", 5_001), Some(outcome));
+        assert_eq!(state.sessions.0.contains_key("v.7"), outcome == TooMany);
+    }
 }

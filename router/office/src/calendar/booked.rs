@@ -11,10 +11,11 @@ use rotunda_sales::views::{ChannelName, Money};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::staff_queries::{self, unexpected_answer};
+use crate::staff_queries::{self, is_late, unexpected_answer};
 
-/// Largest number of queries for one sum. Each examines 65,536 records, newest first.
-const MAX_QUERIES: usize = 16;
+/// Largest number of queries for one sum. Each examines up to 60,000 records, newest first, and fewer if many of them
+/// have booked the slots.
+const MAX_QUERIES: usize = 32;
 
 /// Who has booked the slots that a change concerns. Only the lines in these slots count.
 #[derive(Debug, Serialize, ToSchema)]
@@ -92,8 +93,8 @@ impl BookedSums {
             }
         }
         let (mut sums, mut resume, mut is_complete) = (staff::Booked::default(), None, starts.is_empty());
-        for _ in 0..MAX_QUERIES {
-            if is_complete {
+        for sent in 0..MAX_QUERIES {
+            if is_complete || sent > 0 && is_late(call) {
                 break;
             }
             let query = StaffQuery::Booked {

@@ -122,8 +122,8 @@ pub(super) async fn footfall_report(call: &Call, request: &ReportRequest) -> Res
             "peak_hour_of_day",
         ]);
         for hour in &report.hours {
-            let day = report.days.iter().find(|day| day.day == hour.day);
-            let is_peak = day.is_some_and(|day| day.peak.hour == hour.hour);
+            let day = report.days.binary_search_by_key(&&hour.day, |day| &day.day);
+            let is_peak = day.is_ok_and(|day| report.days[day].peak.hour == hour.hour);
             table.row(&[
                 &hour.day,
                 &hour.hour,

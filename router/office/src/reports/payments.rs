@@ -4,11 +4,13 @@
 
 use axum::response::Response;
 use rotunda_booking::query::{Answer, DayOfPayments, Query};
+use rotunda_booking::staff::{StaffAnswer, StaffQuery};
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::{Call, unknown_venue};
 use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
-use rotunda_protocol::version::ORDERS;
+use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::{ORDERS, RULES_V4};
 use rotunda_sales::catalogue::venues::venue_catalogue;
 use rotunda_sales::views::{AsOf, Money};
 use serde::Serialize;
@@ -16,6 +18,7 @@ use utoipa::ToSchema;
 
 use super::ReportRequest;
 use super::csv_table::{CsvTable, decimal};
+use crate::staff_queries::{self, unexpected_answer};
 
 /// Payments and refunds by day.
 #[derive(Debug, Serialize, ToSchema)]
@@ -105,21 +108,8 @@ pub(super) async fn payments_report(call: &Call, request: &ReportRequest) -> Res
         .chain([request.to.plus_days(1)])
         .map(|day| clock.midnight(day))
         .collect();
-    let query = Query::Payments {
-        venue: venue.number,
-        midnights: midnights.ok_or_else(|| unknown_zone(slug))?,
-    };
-    let answered = call.query(&query, venue.shard).await?;
-    let Answer::Payments {
-        currency,
-        days: sums,
-        time,
-    } = answered.answer
-    else {
-        return Err(unknown_venue(slug, "{venue}"));
-    };
+    let (currency, sums, as_of) = read(call, &venue, midnights.ok_or_else(|| unknown_zone(slug))?).await?;
     let moved: Vec<_> = days.iter().zip(&sums).filter(|(_, sums)| !sums.is_empty()).collect();
-    let as_of = AsOf::new(answered.shard, answered.index, Some(time));
     let report = PaymentsReport {
         venue: slug,
         from: request.from.to_string(),
@@ -146,6 +136,42 @@ pub(super) async fn payments_report(call: &Call, request: &ReportRequest) -> Res
             );
         }
     })
+}
+
+/// The currency, and the sums of each day.
+async fn read(
+    call: &Call,
+    venue: &VenueInfo,
+    midnights: Vec<Timestamp>,
+) -> Result<(String, Vec<DayOfPayments>, AsOf), Problem> {
+    if call.shard_map()?.cluster_version() < RULES_V4 {
+        let query = Query::Payments {
+            venue: venue.number,
+            midnights,
+        };
+        let answered = call.query(&query, venue.shard).await?;
+        let Answer::Payments { currency, days, time } = answered.answer else {
+            return Err(unknown_venue(&venue.slug, "{venue}"));
+        };
+        return Ok((currency, days, AsOf::new(answered.shard, answered.index, Some(time))));
+    }
+    // The request's deadline limits the number of pages.
+    let (mut sums, mut after) = (Vec::new(), 0);
+    loop {
+        let midnights = midnights.clone();
+        let page = staff_queries::send(call, venue, StaffQuery::Payments { midnights, after }).await?;
+        let (StaffAnswer::Payments { currency, days, next }, as_of) = page else {
+            return Err(unexpected_answer());
+        };
+        sums.resize(days.len(), DayOfPayments::default());
+        for (sum, day) in sums.iter_mut().zip(days) {
+            *sum = total(&[*sum, day]);
+        }
+        match next {
+            Some(next) => after = next,
+            None => return Ok((currency, sums, as_of)),
+        }
+    }
 }
 
 const fn balance(sums: &DayOfPayments) -> i64 {

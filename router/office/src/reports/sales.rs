@@ -4,12 +4,16 @@
 use std::collections::BTreeMap;
 
 use axum::response::Response;
+use rotunda_booking::catalogue::GoodKind;
 use rotunda_booking::command::Channel;
+use rotunda_booking::goods::ledger_name;
 use rotunda_booking::query::{Answer, Query, SalesRow};
+use rotunda_booking::staff::{StaffAnswer, StaffQuery};
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::call::{Call, unknown_venue};
 use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
+use rotunda_protocol::version::RULES_V4;
 use rotunda_sales::catalogue::venues::venue_catalogue;
 use rotunda_sales::views::{AsOf, ChannelName, Money, channel_label};
 use serde::Serialize;
@@ -17,6 +21,7 @@ use utoipa::ToSchema;
 
 use super::ReportRequest;
 use super::csv_table::{CsvTable, decimal};
+use crate::staff_queries::{self, unexpected_answer};
 
 /// Revenue by ticket type.
 #[derive(Debug, Serialize, ToSchema)]
@@ -33,6 +38,9 @@ pub(crate) struct RevenueReport<'a> {
     rows: Vec<RevenueRow<'a>>,
     /// Sum of all rows.
     total: Revenue<'a>,
+    /// The donations in `total`. The rest of its `net` is the ledger's account `sales`. Missing if there were none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    donations: Option<Revenue<'a>>,
     as_of: AsOf,
 }
 
@@ -62,6 +70,9 @@ pub(crate) struct ChannelsReport<'a> {
     rows: Vec<ChannelRow<'a>>,
     /// Sum of all rows.
     total: Revenue<'a>,
+    /// The donations in `total`. The rest of its `net` is the ledger's account `sales`. Missing if there were none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    donations: Option<Revenue<'a>>,
     as_of: AsOf,
 }
 
@@ -90,6 +101,7 @@ pub(crate) struct Revenue<'a> {
 struct LedgerSales {
     currency: String,
     currency_digits: u8,
+    /// The rows of all pages, so a unit and channel can have several.
     rows: Vec<SalesRow>,
     as_of: AsOf,
 }
@@ -101,20 +113,38 @@ impl LedgerSales {
         let catalogue = venue_catalogue(call, slug).await?;
         let clock = VenueClock::of(&catalogue.definition).ok_or_else(|| unknown_zone(slug))?;
         let midnight = |day: ServiceDay| clock.midnight(day).ok_or_else(|| unknown_zone(slug));
-        let query = Query::Sales {
-            venue: venue.number,
-            from: midnight(request.from)?,
-            to: midnight(request.to.plus_days(1))?,
+        let (from, to) = (midnight(request.from)?, midnight(request.to.plus_days(1))?);
+        let sales = |currency, rows, as_of| Self {
+            currency,
+            currency_digits: catalogue.definition.currency_digits,
+            rows,
+            as_of,
         };
-        let answered = call.query(&query, venue.shard).await?;
-        match answered.answer {
-            Answer::Sales { currency, rows, time } => Ok(Self {
-                currency,
-                currency_digits: catalogue.definition.currency_digits,
-                rows,
-                as_of: AsOf::new(answered.shard, answered.index, Some(time)),
-            }),
-            _ => Err(unknown_venue(slug, "{venue}")),
+        if call.shard_map()?.cluster_version() < RULES_V4 {
+            let query = Query::Sales {
+                venue: venue.number,
+                from,
+                to,
+            };
+            let answered = call.query(&query, venue.shard).await?;
+            let Answer::Sales { currency, rows, time } = answered.answer else {
+                return Err(unknown_venue(slug, "{venue}"));
+            };
+            let as_of = AsOf::new(answered.shard, answered.index, Some(time));
+            return Ok(sales(currency, rows, as_of));
+        }
+        // The request's deadline limits the number of pages.
+        let (mut all, mut after) = (Vec::new(), 0);
+        loop {
+            let page = staff_queries::send(call, &venue, StaffQuery::Sales { from, to, after }).await?;
+            let (StaffAnswer::Sales { currency, rows, next }, as_of) = page else {
+                return Err(unexpected_answer());
+            };
+            all.extend(rows);
+            match next {
+                Some(next) => after = next,
+                None => return Ok(sales(currency, all, as_of)),
+            }
         }
     }
 
@@ -132,6 +162,15 @@ impl LedgerSales {
         let mut total = Sums::default();
         self.rows.iter().for_each(|row| total.add(row));
         total
+    }
+
+    fn donations(&self) -> Option<Revenue<'_>> {
+        let mut donated: Option<Sums> = None;
+        let name = ledger_name(GoodKind::Donation);
+        for row in self.rows.iter().filter(|row| row.product == name) {
+            donated.get_or_insert_default().add(row);
+        }
+        donated.map(|sums| self.revenue(&sums))
     }
 }
 
@@ -200,6 +239,7 @@ pub(super) async fn revenue_report(call: &Call, request: &ReportRequest) -> Resu
         to: request.to.to_string(),
         rows: rows.collect(),
         total: sold.revenue(&sold.total()),
+        donations: sold.donations(),
         as_of: sold.as_of.clone(),
     };
     request.answer(&sold.as_of, &report, |table| {
@@ -226,6 +266,7 @@ pub(super) async fn channels_report(call: &Call, request: &ReportRequest) -> Res
         to: request.to.to_string(),
         rows: rows.collect(),
         total: sold.revenue(&sold.total()),
+        donations: sold.donations(),
         as_of: sold.as_of.clone(),
     };
     request.answer(&sold.as_of, &report, |table| {

@@ -225,7 +225,7 @@ fn home(call: &Call, named: Option<&str>, invalid: impl Fn(String) -> Problem) -
     home_of(call, network)?.ok_or_else(|| invalid("the network has no venue".to_owned()))
 }
 
-fn is_visible(call: &Call, code: &vouchers::PromoCode) -> bool {
+pub(crate) fn is_visible(call: &Call, code: &vouchers::PromoCode) -> bool {
     let (map, venues) = (call.state.backend.map(), &code.terms.venues);
     match venues.as_slice() {
         [] => call.caller.holder().is_none_or(|holder| holder.has_all_venues()),

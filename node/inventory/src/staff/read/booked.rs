@@ -2,8 +2,11 @@
 //!
 //! There is no index from slots to bookings. But each slot knows how many of its places are taken, so the search goes
 //! back from the newest booking and ends when it has found them all.
+//!
+//! Looking for the scans of a booking costs the store far more than the booking's record. So it counts towards the
+//! query's budget, and is left out for days on which nobody was admitted, such as all future days.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use rotunda_booking::orders::OrderRecord;
@@ -12,7 +15,7 @@ use rotunda_booking::staff::{Booked, BookedPosition, Buyers, StaffAnswer, sum_of
 use rotunda_booking::time::{ServiceDay, Timestamp};
 
 use super::{Venue, newest_first};
-use crate::admission::{ScanHistory, TicketNo};
+use crate::admission::{Footfall, ScanHistory, TicketNo};
 use crate::bookings::{Booking, Line, slot_of};
 use crate::keys::{self, Key};
 use crate::machine::Counters;
@@ -35,6 +38,7 @@ pub(super) fn booked(
     let mut booked = Booked::default();
     let mut units: BTreeMap<(u16, u16), u64> = BTreeMap::new();
     let day_of = |line: &Line| slots.get(&slot_of(venue.number, line)).map(|slot| slot.day);
+    let visited = visited_days(venue, &slots)?;
     let first = if places < taken { 1 } else { before };
     let left = newest_first(venue, first..before, |seq, booking| {
         let lines = booking.remaining_lines();
@@ -51,7 +55,9 @@ pub(super) fn booked(
                 }
                 if only_units {
                     // The sums below need further rows.
-                } else if was_admitted(venue, seq, &booking, |line| day_of(line).is_some())? {
+                } else if lines.iter().any(|(day, _)| visited.contains(day))
+                    && was_admitted(venue, seq, &booking, |line| day_of(line).is_some())?
+                {
                     booked.admitted += 1;
                 } else {
                     add_buyer(venue, &mut booked, &booking, &lines)?;
@@ -97,6 +103,16 @@ fn read_slots(venue: &Venue<'_>, slots: &[(String, Vec<Timestamp>)]) -> Result<B
     Ok(found)
 }
 
+/// The service days with footfall, from the first to the last day of these slots.
+fn visited_days(venue: &Venue<'_>, slots: &BTreeMap<SlotId, Slot>) -> Result<BTreeSet<ServiceDay>, RowsError> {
+    let (days, mut visited) = (|| slots.values().map(|slot| slot.day), BTreeSet::new());
+    if let Some((first, last)) = days().min().zip(days().max()) {
+        let [from, to] = [first, last.plus_days(1)].map(|day| Key::footfall(venue.number, day, i64::MIN));
+        scan_rows::<Footfall>(venue.rows, &from, &to, |key, _| visited.extend(keys::day_of(key)))?;
+    }
+    Ok(visited)
+}
+
 /// Whether a gate has admitted a visitor of the selected lines. The venue's cancellation skips such a booking.
 fn was_admitted(
     venue: &Venue<'_>,
@@ -117,7 +133,9 @@ fn was_admitted(
     })?;
     let mut tickets = booking.tickets();
     Ok(!admitted.is_empty()
-        && tickets.any(|ticket| admitted.contains(&ticket.number) && !ticket.line.cancelled && selected(ticket.line)))
+        && tickets.any(|ticket| {
+            admitted.binary_search(&ticket.number).is_ok() && !ticket.line.cancelled && selected(ticket.line)
+        }))
 }
 
 fn add_buyer(

@@ -12,13 +12,18 @@ use rotunda_booking::time::{DAY, Timestamp};
 
 use super::{Venue, newest_first};
 use crate::admission;
-use crate::bookings::{Booking, Record, earliest_hold, first_held_since, matches_visits, slot_of, views};
-use crate::ledger::{first_line_since, journal, last_line};
+use crate::bookings::{Booking, Record, first_held_since, first_with_visits, matches_visits, slot_of, views};
+use crate::keys::Key;
+use crate::ledger::{JournalEntry, first_line_since, last_line};
 use crate::machine::Counters;
 use crate::orders::ContactRow;
-use crate::rows::RowsError;
+use crate::rows::{RowsError, try_scan};
 use crate::slots::Slot;
-use crate::values::read_row;
+use crate::values::{decode_row, read_row};
+
+/// Maximum number of journal lines of the same millisecond among which a sale is looked for. There are more only if log
+/// time stands still, after a clock was set back.
+const MAX_SIMULTANEOUS_LINES: u64 = 4_096;
 
 pub(super) fn search(
     venue: &Venue<'_>,
@@ -32,15 +37,10 @@ pub(super) fn search(
     let since = |time| first_held_since(venue.rows, venue.number, time, next_seq);
     let (mut first, mut end) = (1, before.map_or(next_seq, |before| before.min(next_seq)));
     if let Some(visits) = &filter.visits {
-        let visit = match visits {
-            Visits::Day(day) => Timestamp(i64::from(day.0) * DAY),
-            Visits::Slot(slot) => slot.start,
-            Visits::Dropped => venue.time,
-        };
-        first = since(earliest_hold(visit))?;
+        first = first_with_visits(venue.rows, venue.number, visits, venue.time, next_seq)?;
     }
     if let Some((from, to)) = filter.made {
-        (first, end) = (first.max(since(from)?), end.min(since(to)?));
+        (first, end) = (first.max(since(from)?.start), end.min(since(to)?.end));
     }
     let limit = limit.clamp(1, MAX_BOOKINGS) as usize;
     let mut bookings = Vec::new();
@@ -75,13 +75,16 @@ pub(super) fn by_numbers(venue: &Venue<'_>, seqs: &[u64]) -> Result<StaffAnswer,
     Ok(StaffAnswer::Bookings { bookings, next: None })
 }
 
-/// Checks the conditions that the range of sequence numbers does not cover, as far as they need no contact.
+/// Checks the conditions, as far as they need no contact.
 fn matches(venue: &Venue<'_>, filter: &BookingFilter, seq: u64, booking: &Booking) -> Result<bool, RowsError> {
     let has_fragment = |fragment: &String| {
         let whole = reference::fragment(&Reference::new(&venue.catalogue.row.slug, seq));
         whole.is_some_and(|whole| whole.contains(fragment))
     };
     if matches!(booking.status, BookingStatus::Expired | BookingStatus::Released)
+        || filter
+            .made
+            .is_some_and(|(from, to)| !(from..to).contains(&booking.created_at))
         || filter.with_contact && booking.order.is_none()
         || !filter.reference.as_ref().is_none_or(has_fragment)
     {
@@ -109,13 +112,14 @@ fn found(venue: &Venue<'_>, seq: u64, booking: &Booking) -> Result<FoundBooking,
     let id = venue.record(seq);
     let mut view = views::booking(&venue.catalogue.row, id, booking);
     admission::apply_scans(venue.rows, venue.catalogue, id, booking, &mut view)?;
+    venue.rows.charge(view.tickets.len() as u64);
     view.tickets.clear();
     view.hide_gift_cards();
     let paid_by = match (booking.confirmed_at, &booking.order, &booking.cash) {
         (None, ..) => None,
         (_, Some(_), _) => Some(PaidBy::Order),
         (_, _, Some(cash)) if !cash.drawer.is_empty() => Some(PaidBy::Cash(Some(cash.drawer.clone()))),
-        (Some(at), ..) => Some(paid_by_journal(venue, seq, at)?),
+        (Some(at), ..) => paid_by_journal(venue, seq, at)?,
     };
     Ok(FoundBooking {
         booking: view,
@@ -129,24 +133,28 @@ fn found(venue: &Venue<'_>, seq: u64, booking: &Booking) -> Result<FoundBooking,
     })
 }
 
-/// A booking does not record a payment by card, but the journal line of its sale does.
-fn paid_by_journal(venue: &Venue<'_>, seq: u64, sold_at: Timestamp) -> Result<PaidBy, RowsError> {
-    let last = last_line(venue.rows, venue.number)?;
-    for number in first_line_since(venue.rows, venue.number, sold_at, last)?..=last {
-        let entry = journal(venue.rows, venue.number, number)?;
-        if entry.at > sold_at {
-            break;
-        }
+/// A booking does not record a payment by card, but the journal line of its sale does. `None` if that is not found.
+fn paid_by_journal(venue: &Venue<'_>, seq: u64, sold_at: Timestamp) -> Result<Option<PaidBy>, RowsError> {
+    let lines = 1..=last_line(venue.rows, venue.number)?;
+    let first = first_line_since(venue.rows, venue.number, sold_at, lines)?;
+    let [from, to] = [first, first + MAX_SIMULTANEOUS_LINES].map(|number| Key::ledger(venue.number, number));
+    let mut paid_by = None;
+    try_scan(venue.rows, &from, &to, |key, value| {
+        let entry: JournalEntry = decode_row(key, value)?;
         if (entry.booking, entry.reason) == (seq, Reason::Sale) {
             let mut accounts = entry.postings.iter().map(|posting| posting.account);
-            return Ok(
-                match accounts.find(|account| matches!(account, Account::Card | Account::Cash)) {
-                    Some(Account::Card) => PaidBy::Card,
-                    Some(_) => PaidBy::Cash(None),
-                    None => PaidBy::Nothing,
-                },
-            );
+            let account = accounts.find(|account| matches!(account, Account::Card | Account::Cash));
+            paid_by = Some(match account {
+                Some(Account::Card) => PaidBy::Card,
+                Some(_) => PaidBy::Cash(None),
+                None => PaidBy::Nothing,
+            });
         }
-    }
-    Ok(PaidBy::Nothing)
+        Ok(if paid_by.is_some() || entry.at > sold_at {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        })
+    })?;
+    Ok(paid_by)
 }

@@ -37,7 +37,7 @@ pub(crate) enum LinkRole {
     Gate,
     /// A staffed counter.
     Counter,
-    /// A manager, who cannot issue tokens or further links for managers.
+    /// A manager, who cannot issue or revoke tokens, or issue further links for managers.
     Manager,
 }
 
@@ -143,13 +143,17 @@ pub(crate) async fn create(
 /// Refuses a caller who signed in with a link. Such a session ends after some hours, and must not grant its role for
 /// longer.
 pub(crate) fn refuse_link_session(call: &Call, action: &str) -> Result<(), Problem> {
-    let map = call.shard_map()?;
-    let session = call.caller.holder().and_then(|holder| map.session(&holder.name));
-    if session.and_then(|session| session.link()).is_none() {
+    if !is_link_session(call, &*call.shard_map()?) {
         return Ok(());
     }
     let detail = format!("A session from a sign-in link cannot {action}. Sign in with a token.");
     Err(Problem::new(Code::Forbidden, detail))
+}
+
+/// Whether the caller signed in with a link.
+pub(crate) fn is_link_session(call: &Call, map: &ShardMap) -> bool {
+    let session = call.caller.holder().and_then(|holder| map.session(&holder.name));
+    session.is_some_and(|session| session.link().is_some())
 }
 
 /// The session that a code opens. If several requests pass this check at once, the meta group lets only one succeed.

@@ -53,7 +53,8 @@ pub(crate) struct NewStaff {
 pub(crate) struct StaffMember<'a> {
     #[serde(flatten)]
     token: Token<'a>,
-    /// Whether the caller may revoke it. Callers cannot revoke their own token, or one that reaches further.
+    /// Whether the caller may revoke it. Callers cannot revoke their own token, or one that reaches further. A session
+    /// from a sign-in link can revoke only links.
     revocable: bool,
     /// The secret, for `Authorization: Bearer`. It is returned only when the token is issued.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -76,9 +77,10 @@ pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Re
     call.parameters([])?;
     let venue = staff_queries::venue(&call, &slug)?;
     let map = call.shard_map()?;
+    let is_link_session = session::links::is_link_session(&call, &map);
     let members = members(&call, &map, &venue).map(|(holder, token)| StaffMember {
+        revocable: may_revoke(&call, holder) && (token.label.is_some() || !is_link_session),
         token,
-        revocable: may_revoke(&call, holder),
         secret: None,
     });
     let mut staff: Vec<StaffMember<'_>> = members.collect();
@@ -129,7 +131,8 @@ pub(crate) async fn create(
 
 /// Revoke a token or sign-in link of a venue, and end its sessions.
 ///
-/// A revoked token is no longer one of the venue's, so a retry gets 404.
+/// A revoked token is no longer one of the venue's, so a retry gets 404. A session from a sign-in link can revoke only
+/// links.
 #[utoipa::path(
     delete, path = "/v1/admin/venues/{venue}/staff/{name}", tag = "sessions",
     params(("name" = String, Path, description = "Name of the token")),
@@ -155,6 +158,7 @@ pub(crate) async fn revoke(
     if token.label.is_some() {
         session::end(&call, holder.name.clone(), author(&call)).await?;
     } else {
+        session::links::refuse_link_session(&call, "revoke a token")?;
         let (backend, by) = (&call.state.backend, author(&call));
         let revoked = backend.revoke_token(&holder.name, &by, call.deadline).await;
         check_outcome(revoked, &call, &name, "")?;
