@@ -19,6 +19,8 @@ const catalogue = catalogueOf(museum('light'), museum('dark'), museum('keys'), h
 const stories = await setUpStories({ catalogue, nodes: 1, shards: 1 });
 const { ledgerOf, openCounter, openDevice } = counterStories(stories);
 
+await stories.api.post('/v1/admin/promo-codes', { code: 'SPRING', network: 'counters', basis_points: 1000 });
+
 /** Visits every screen in any language, and calls `check` with its name. */
 async function tour(counter, check) {
   const { page } = counter;
@@ -46,14 +48,32 @@ async function tour(counter, check) {
   await at('amount');
   await click('.notes button');
   await click('.extras button', 1);
+  await page.locator('[name=promo-code]').fill('SPRING');
+  await click('.row button');
+  await page.locator('.entered button').waitFor();
   await at('codes');
   await click(back);
   await click('.pay button', 1);
   await at('card');
   await click(back);
   await click('.pay button', 0);
-  await click('.notes button', 3);
   await at('cash');
+  const payPartByCard = async () => {
+    await click('.checkout button');
+    await page.locator('[name=cardPart]').fill('10');
+    await at('split');
+    await click(main);
+    await counter.on('card');
+    await click(main);
+    await counter.on('cash');
+  };
+  await payPartByCard();
+  await click(back);
+  await at('owed');
+  await click(back);
+  await payPartByCard();
+  await click('.notes button', 3);
+  await at('cash', 'cash-rest');
   await counter.paperOf(() => click(main));
   for (const unit of [0, 0, 1]) await click('.unit', unit);
   await at('sell');
@@ -71,8 +91,20 @@ async function tour(counter, check) {
   await at('refund');
   await click(main);
   await at('refunded');
+  await click(back, 2);
+  await click(nav, 1);
+  await click('.found button');
+  await at('booking', 'booking-owed');
+  await click('.debt button');
+  await at('debt');
+  await click('.pay button', 1);
+  await at('settled');
   await click(main);
   await click(nav, 2);
+  await click('.pair button', 1);
+  await page.locator('[name=amount]').fill('20');
+  await at('move');
+  await click(main);
   await page.locator('#piece-2000').fill('4');
   await page.locator('#piece-200').fill('9');
   await at('drawer', 'count');

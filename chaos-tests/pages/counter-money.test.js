@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { likelyTenders, piecesFor } from '../../router/web/static/staff/counter/cash.js';
+import { likelyTenders, piecesFor, roundToCoin } from '../../router/web/static/staff/counter/cash.js';
 import { formatAmount, parseAmount } from '../../router/web/static/staff/office/money.js';
 
 test('amounts are read with either separator, with groups, signs and other digits', () => {
@@ -36,4 +36,10 @@ test('the counter offers likely notes, and says how to make the change', () => {
   assert.deepEqual(likelyTenders(1800, 'JPY'), [2000, 5000, 10_000]);
   assert.deepEqual(piecesFor(4250, 'EUR').flat(), [2000, 2, 200, 1, 50, 1]);
   assert.deepEqual(piecesFor(3, 'CHF'), []);
+});
+
+test('cash is rounded to the smallest coin, halves away from zero', () => {
+  const rounded = (coin, ...amounts) => amounts.map((amount) => roundToCoin(amount, coin));
+  assert.deepEqual(rounded(5, 1062, 1063, 1065, 2, -1063), [1060, 1065, 1065, 0, -1065]);
+  assert.deepEqual(rounded(10, 1064, 1065, -1065), [1060, 1070, -1070]);
 });

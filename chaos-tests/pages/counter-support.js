@@ -126,9 +126,9 @@ export class Counter {
     return this.page.evaluate(type, [...text, 'Enter']);
   }
 
-  async openDrawer(float) {
+  async openDrawer(float, currency = 'EUR') {
     await this.tap('Drawer');
-    await this.fill('Cash in it now, EUR', float);
+    await this.fill(`Cash in it now, ${currency}`, float);
     await this.tap('Open the drawer');
     await this.on('sell');
   }
@@ -139,6 +139,21 @@ export class Counter {
     await this.tap('Find');
     await this.on('booking');
   }
+}
+
+/** Waits until the proxy has lost the response to a request that succeeded. */
+export const untilLost = ({ proxy }, match) =>
+  until(() => proxy.matching(match).some(({ fault, status }) => fault && status < 300), 'a success is lost');
+
+/** Taps while every response to `match` is lost, and then reloads the page on a healthy network. */
+export async function loseAndReload(counter, match, button) {
+  const rule = counter.proxy.loseResponse(match);
+  await counter.tap(button);
+  await counter.see('No answer yet.');
+  await untilLost(counter, match);
+  await counter.page.goto('about:blank');
+  rule.remove();
+  await counter.page.goBack();
 }
 
 export const referenceOn = (paper) => /Booking (\S+)/.exec(paper)[1];

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { catalogueOf, counterStories, museum } from './counter-support.js';
+import { catalogueOf, counterStories, loseAndReload, museum, untilLost } from './counter-support.js';
 import { setUpStories, until } from './support/index.js';
 
 const VENUES = ['lost', 'taps', 'full', 'late', 'away'];
@@ -15,20 +15,6 @@ const HOLD = /POST \/v1\/bookings$/;
 const vacancies = async (venue, product = 'general') => (await slotAt(venue, product, '12:00')).vacancies;
 const untilVacant = (venue, places, product) =>
   until(async () => (await vacancies(venue, product)) === places, `${places} places are free`);
-
-const untilLost = ({ proxy }, match) =>
-  until(() => proxy.matching(match).some(({ fault, status }) => fault && status < 300), 'a success is lost');
-
-/** Taps while every response to `match` is lost, and then reloads the page on a healthy network. */
-async function loseAndReload(counter, match, button) {
-  const rule = counter.proxy.loseResponse(match);
-  await counter.tap(button);
-  await counter.see('No answer yet.');
-  await untilLost(counter, match);
-  await counter.page.goto('about:blank');
-  rule.remove();
-  await counter.page.goBack();
-}
 
 test('lost responses and reloads neither sell or refund twice nor lose a sale', async (t) => {
   const counter = await openCounter(t, 'lost');

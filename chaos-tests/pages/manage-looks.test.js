@@ -27,6 +27,12 @@ async function furnish(venue, label) {
   const { reference } = await sell(venue, slot, 16, { method: 'cash', drawer: 'till-1' });
   await sell(venue, (await slotAt(venue, dayIn(0), '15:00')).id, 18);
   await sell(venue, (await slotAt(venue, dayIn(3))).id);
+  const bill = await sell(venue, (await slotAt(venue, dayIn(4))).id, 10, { method: 'account' });
+  const amount = { amount: 1000, currency: 'EUR' };
+  await api.post(`/v1/venues/${venue}/owed/${bill.reference}/settle`, { method: 'transfer', amount });
+  await api.post(`/v1/venues/${venue}/drawers/till-1/take-out`, { amount, note: label.slice(0, 60) });
+  const returned = await sell(venue, (await slotAt(venue, dayIn(4))).id);
+  await api.post(`/v1/bookings/${returned.id}/cancel`);
   await api.put(`/v1/admin/venues/${venue}/slots/${encodeURIComponent(slot)}`, { capacity: 21 });
   await api.put(`/v1/admin/venues/${venue}/catalogue/closed-days/${dayIn(3)}`);
   await api.post('/v1/admin/promo-codes', {
@@ -77,6 +83,9 @@ async function furnish(venue, label) {
     ['gift-card-new', 'gift-cards?new=true'],
     ['bookings', `bookings?day=${day}`],
     ['booking', `booking?reference=${reference}`, (page) => page.locator('#ask').click()],
+    ['owed', 'owed'],
+    ['owed-refund', `owed?booking=${returned.reference}`],
+    ['owed-unpaid', `owed?booking=${bill.reference}`],
     ['report', 'reports'],
     ['report-days', `reports?kind=revenue&from=${dayIn(-1)}&to=${dayIn(0)}`],
     ['invoices', 'invoices'],

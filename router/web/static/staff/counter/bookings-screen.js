@@ -1,15 +1,14 @@
 /**
- * Finds bookings by reference, e-mail address, ticket or time, and shows one for a reprint or a refund.
+ * Finds bookings by reference, e-mail address, ticket or time, and shows one for a reprint, a refund or what is owed.
  * @import { Listed, Slot, Sold, TextKey } from './types.js'
  */
 import { formatNumber, language } from '../texts.js';
 import { html, isolated } from '../view.js';
 import * as parts from './parts.js';
-import { documentsOf, isSold, itemsOf, pathOf, remainingOf, sumOf } from './purchase.js';
+import { balanceOf, documentsOf, isSold, itemsOf, paidAtCounter, pathOf, remainingOf, sumOf } from './purchase.js';
 import { printSale } from './receipt.js';
-import { startRefund } from './refund.js';
-import { get, now, showFailure } from './server.js';
-import { show, state, update, venueId, venuePath } from './state.js';
+import { get, loadModule, modules, now, showFailure, using } from './server.js';
+import { saved, show, state, update, venueId, venuePath } from './state.js';
 import { amount, dayOf, filled, itemName, text, venueTime, visitName } from './words.js';
 
 const { dayField, decision, field, heading, keepKeys, submitting, summary, type } = parts;
@@ -69,15 +68,28 @@ async function showDay(day) {
 }
 
 /** @param {Listed} row */
-async function open({ reference, order, paid_by: paidBy }) {
+async function open({ reference, order, paid_by: paidBy, drawer }) {
   const path = order ? `orders/${order.reference}?venue=${order.venue}` : `bookings/${reference}?venue=${venueId}`;
   /** @type {Sold} */
   const sold = await get(`/v1/${path}`);
-  const method = sold.counter_payment?.method ?? (paidBy === 'cash' || paidBy === 'card' ? paidBy : undefined);
-  const documents = await documentsOf(sold);
+  const way = sold.counter_payment?.method ?? paidBy;
+  const method = way === 'card' ? way : way === 'cash' || way === 'split' ? 'cash' : undefined;
+  // The first museum of an order keeps its money. A list that cannot be read must not stop a reprint or a refund.
+  const isHome = !order || order.venue === venueId;
+  const [documents, balance] = await Promise.all([
+    documentsOf(sold),
+    isHome ? balanceOf(sold).catch(() => null) : undefined,
+  ]);
+  if (balance || sold.exchange) await loadModule('debt');
+  const byCard = method === 'cash' ? documents[0]?.payments.filter((part) => part.method === 'card') : [];
+  const cardPart = saved.last?.id === sold.id ? saved.last.cardPart : byCard && (byCard[0]?.amount.amount ?? 0);
   const selected = remainingOf(sold).map(({ line }) => line);
   if (state.screen !== 'bookings') return;
-  update({ screen: 'booking', problem: undefined, opened: { purchase: { ...sold, method }, documents, selected } });
+  update({
+    screen: 'booking',
+    problem: balance === null ? text('owedUnknown') : undefined,
+    opened: { purchase: { ...sold, method, cardPart, drawer }, documents, selected, balance: balance ?? undefined },
+  });
 }
 
 /**
@@ -139,7 +151,7 @@ export function bookingsScreen() {
 export function bookingScreen() {
   if (!state.opened) return undefined;
   const { opened } = state;
-  const { purchase, documents, selected } = opened;
+  const { purchase, documents, selected, balance } = opened;
   const canChange = isSold(purchase);
   const toggle = (/** @type {number} */ line) => {
     const others = selected.filter((other) => other !== line);
@@ -156,11 +168,16 @@ export function bookingScreen() {
     </label></li>`;
   const chosen = itemsOf(purchase).filter(({ line }) => selected.includes(line));
   const refund = () =>
-    chosen.length > 0 ? startRefund({ purchase, lines: selected }) : update({ problem: text('chooseLines') });
+    chosen.length > 0
+      ? using('refund', ({ startRefund }) => startRefund({ purchase, lines: selected }))
+      : update({ problem: text('chooseLines') });
+  const paid = paidAtCounter(purchase);
+  const ways = /** @type {const} */ (['card', 'cash']).flatMap((way) => (paid[way] > 0 ? text(way) : []));
   const admitted = purchase.tickets?.filter(({ status }) => ['inside', 'outside', 'used'].includes(status)).length;
   return html`
     <div class="work">
       ${heading(html`<bdi>${purchase.reference}</bdi> <small>${text(statusOf(purchase))}</small>`)}
+      ${balance !== undefined && (balance !== 0 || purchase.exchange) && modules.debt.debtNotes(purchase, balance)}
       ${parts
         .bySlot(itemsOf(purchase))
         .map(
@@ -182,6 +199,6 @@ export function bookingScreen() {
             </a>`,
         )}
       </div>
-      <div class="checkout">${parts.totalLine(purchase.method && text(purchase.method), sumOf(remainingOf(purchase)))}</div>
+      <div class="checkout">${parts.totalLine(ways.join(' + '), sumOf(remainingOf(purchase)))}</div>
     </section>`;
 }

@@ -24,6 +24,13 @@ const PIECES = {
 export const piecesOf = (currency) => PIECES[currency] ?? [[], []];
 
 /**
+ * Rounds as the server does: halves away from zero.
+ * @param {number} minorUnits
+ * @param {number} coin
+ */
+export const roundToCoin = (minorUnits, coin) => Math.sign(minorUnits) * Math.round(Math.abs(minorUnits) / coin) * coin;
+
+/**
  * Up to four round amounts above `due`.
  * @param {number} due
  * @param {string} currency

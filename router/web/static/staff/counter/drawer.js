@@ -1,15 +1,10 @@
 /**
- * The cash drawer of this device: opened with a float, counted, and closed with the difference.
- * @import { Drawer } from './types.js'
+ * The cash drawer of this device. `drawer-screen.js` opens, fills and closes it.
+ * @import { Drawer, Method } from './types.js'
  */
-import { asciiDigits, parseAmount } from '../office/money.js';
-import { html, isolated } from '../view.js';
-import { piecesOf } from './cash.js';
-import { amountHint, decision, field, heading, icon, pieceName, submitting, sumLine, totalLine } from './parts.js';
-import { printDrawer } from './receipt.js';
-import { begin, finish, finishRefused, get, handlers } from './server.js';
-import { save, saved, show, state, update, venuePath } from './state.js';
-import { amount, filled, money, text, venueTime } from './words.js';
+import { roundToCoin } from './cash.js';
+import { get } from './server.js';
+import { saved, state, update, venuePath } from './state.js';
 
 export const openDrawer = () =>
   state.drawers?.find(({ drawer, status }) => drawer === saved.drawer && status === 'open');
@@ -20,178 +15,14 @@ export async function loadDrawers() {
   update({ drawers, cardToday: today.card });
 }
 
-/** @param {Drawer} changed */
-function remember(changed) {
-  state.drawers = [changed, ...(state.drawers ?? []).filter(({ drawer }) => drawer !== changed.drawer)];
-}
-
-/** @param {import('../types.js').Problem} problem */
-async function refused(problem) {
-  await loadDrawers();
-  finishRefused(problem);
-}
-
-handlers.open = {
-  done(/** @type {Drawer} */ opened) {
-    remember(opened);
-    show('sell');
-    finish({ drawer: opened.drawer, count: undefined });
-  },
-  refused,
-};
-
-handlers.close = {
-  done(/** @type {Drawer} */ closed) {
-    remember(closed);
-    show('drawer', { closed });
-    finish({ count: undefined });
-  },
-  refused,
-};
+/**
+ * What changes hands if an amount is paid in cash. All drawers of a venue have the same smallest coin.
+ * @param {number} minorUnits
+ */
+export const inCoins = (minorUnits) => roundToCoin(minorUnits, state.drawers?.[0]?.smallest_coin?.amount ?? 1);
 
 /**
- * A drawer's id from what people type: "Kasse Süd" becomes `kasse-sud`.
- * @param {string} name
+ * The field `payment` of a request.
+ * @param {Method} method
  */
-const idOf = (name) =>
-  (
-    asciiDigits(name)
-      .toLowerCase()
-      .normalize('NFD')
-      .replace(/\p{M}/gu, '')
-      .match(/[a-z0-9]+/g) ?? []
-  ).join('-');
-
-function openScreen() {
-  const name = state.typed.name ?? saved.drawer ?? (idOf(state.session?.name ?? '').slice(0, 40) || 'till-1');
-  const open = () => {
-    const [id, float] = [idOf(name), parseAmount(state.typed.float ?? '', state.venue.currency)];
-    if (!id || id.length > 40) return update({ problem: text('badDrawerName') });
-    if (float === undefined) return update({ problem: amountHint() });
-    begin('open', `${venuePath}/drawers/${id}/open`, { float: money(float) });
-  };
-  const use = (/** @type {string} */ drawer) => {
-    show('sell');
-    save({ drawer, count: undefined });
-  };
-  const others = (state.drawers ?? []).filter(({ status }) => status === 'open');
-  return html`<form class="work" onSubmit=${submitting(open)}>
-    ${heading(text('openDrawer'))}
-    <div class="row">
-      ${field('name', text('drawerName'), { value: name, required: true })}
-      ${field('float', filled('float', { currency: state.venue.currency }), { inputmode: 'decimal', required: true })}
-    </div>
-    ${others.length > 0 && html`<h3>${text('orUseOpen')}</h3>`}
-    <div class="times">
-      ${others.map(
-        ({ drawer, opened_at: at }) =>
-          html`<button type="button" onClick=${() => use(drawer)}><b>${drawer}</b> ${venueTime(at, 'both')}</button>`,
-      )}
-    </div>
-    ${decision(text('back'), () => show('sell'), text('openDrawer'))}
-  </form>`;
-}
-
-/**
- * What a field of the count is worth; nothing if its text is wrong.
- * @param {number} piece 0 for the field that takes an amount.
- */
-function worthOf(piece) {
-  const typed = asciiDigits(saved.count?.[piece] ?? '').trim() || '0';
-  if (piece === 0) return parseAmount(typed, state.venue.currency);
-  return /^\d{1,6}$/.test(typed) ? piece * Number(typed) : undefined;
-}
-
-/**
- * @param {'note' | 'coin'} title
- * @param {number[]} pieces
- */
-function countTable(title, pieces) {
-  const row = (/** @type {number} */ piece) => {
-    const worth = worthOf(piece);
-    const onInput = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
-      state.problem = undefined;
-      save({ count: { ...saved.count, [piece]: target.value } });
-    };
-    return html`<tr>
-      <th scope="row"><label for="piece-${piece}">${piece ? pieceName(piece) : text('otherCash')}</label></th>
-      <td class="number">
-        <input id="piece-${piece}" type="text" dir="ltr" autocomplete="off" inputmode=${piece ? 'numeric' : 'decimal'}
-          aria-invalid=${String(worth === undefined)} value=${saved.count?.[piece] ?? ''} onInput=${onInput} />
-      </td>
-      <td class="number">${worth === undefined ? '?' : amount(worth)}</td>
-    </tr>`;
-  };
-  return html`<table class="count">
-    <thead class=${pieces[0] ? '' : 'hidden'}>
-      <tr><th scope="col">${text(title)}</th><th scope="col" class="number">${text('pieces')}</th><th scope="col" class="number">${state.venue.currency}</th></tr>
-    </thead>
-    <tbody>${pieces.map(row)}</tbody>
-  </table>`;
-}
-
-/** @param {number} difference */
-export const differenceText = (difference) =>
-  difference
-    ? filled(difference < 0 ? 'missing' : 'tooMuch', { amount: amount(Math.abs(difference)) })
-    : text('noDifference');
-
-/**
- * @param {number} counted
- * @param {number} difference
- */
-const verdict = (counted, difference) => html`
-  <p>${text('counted')} ${amount(counted)}</p>
-  <p class=${difference ? 'big warn' : 'big good'}>${icon(difference ? 'warning' : 'tick')} ${differenceText(difference)}</p>`;
-
-/** @param {Drawer} drawer */
-const expectedPanel = ({ drawer, opened_at: at, float, sales, given_back: givenBack, expected }) =>
-  html`<section class="sale" aria-label=${text('expected')}>
-    <div class="lines">
-      <h3>${text('expected')} <small>${isolated(drawer)}</small></h3>
-      <ul>
-        ${sumLine(filled('openedAt', { time: venueTime(at, 'both') }), float.amount)}
-        ${sumLine(text('cashSales'), sales.amount)} ${sumLine(text('givenBack'), -(givenBack?.amount ?? 0))}
-      </ul>
-      ${state.cardToday && html`<p class="faint">${filled('cardToday', { amount: amount(state.cardToday.amount) })}</p>`}
-    </div>
-    <div class="checkout">${totalLine(undefined, expected.amount)}</div>
-  </section>`;
-
-/** @param {Drawer} drawer */
-function countScreen(drawer) {
-  const [notes, coins] = piecesOf(state.venue.currency);
-  const worths = [...notes, ...coins, 0].map(worthOf);
-  const counted = worths.reduce((/** @type {number} */ sum, worth) => sum + (worth ?? 0), 0);
-  const hasBegun = Object.values(saved.count ?? {}).some((typed) => typed.trim());
-  const close = () => {
-    if (!hasBegun || worths.includes(undefined)) return update({ problem: text('countFirst') });
-    begin('close', `${venuePath}/drawers/${drawer.drawer}/close`, { counted: money(counted) });
-  };
-  // This is no form, so that Enter in a field does not close the drawer.
-  return html`
-    <div class="work">
-      ${heading(text('countDrawer'))}
-      <div class="split">${countTable('note', [...notes, 0])} ${coins.length > 0 && countTable('coin', coins)}</div>
-      <div class="verdict" role="status">${hasBegun && verdict(counted, counted - drawer.expected.amount)}</div>
-      ${decision(text('countLater'), () => show('sell'), text('closeDrawer'), close)}
-    </div>
-    ${expectedPanel(drawer)}`;
-}
-
-/** @param {Drawer} drawer */
-const closedScreen = (drawer) => html`
-  <div class="work">
-    ${heading(text('drawerClosed'))}
-    <div class="verdict">${verdict(drawer.counted?.amount ?? 0, drawer.difference?.amount ?? 0)}</div>
-    <div class="decide">
-      <button onClick=${() => printDrawer(drawer)}>${text('printCount')}</button>
-      <button class="main" onClick=${() => show('sell', { closed: undefined })}>${text('done')}</button>
-    </div>
-  </div>
-  ${expectedPanel(drawer)}`;
-
-export function drawerScreen() {
-  const drawer = openDrawer();
-  return drawer ? countScreen(drawer) : state.closed ? closedScreen(state.closed) : openScreen();
-}
+export const paymentBy = (method) => ({ method, drawer: method === 'cash' ? saved.drawer : undefined });

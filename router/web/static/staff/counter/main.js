@@ -6,13 +6,12 @@ import { applyTheme } from '../settings.js';
 import { loadTexts } from '../texts.js';
 import { html, isolated, render } from '../view.js';
 import { loadCatalogue, refreshSlots } from './catalogue.js';
-import { drawerScreen, loadDrawers, openDrawer } from './drawer.js';
+import { loadDrawers, openDrawer } from './drawer.js';
 import { icon } from './parts.js';
-import { cardScreen, cashScreen, codesScreen, owedScreen } from './pay-screens.js';
-import { refundScreen } from './refund.js';
+import { cardScreen, cashScreen, codesScreen, owedScreen, splitScreen } from './pay-screens.js';
 import { applyCode, printLast } from './sale.js';
 import { amountScreen, claimScreen, sellScreen, takeClaim, timesScreen } from './sell-screen.js';
-import { finish, load, now, resume, showFailure } from './server.js';
+import { finish, loadModule, modules, now, resume, using } from './server.js';
 import { changes, restore, saved, show, state, update, venueId } from './state.js';
 import { text, venueTime } from './words.js';
 
@@ -22,25 +21,14 @@ const CATALOGUE_MS = 120_000;
 const DOUBLE_TAP_MS = 500;
 const DOUBLE_TAP_PIXELS = 30;
 
-/** @type {typeof import('./bookings-screen.js')} */
-let bookings;
-
-/** @param {() => unknown} action Runs once `bookings` is loaded. */
-function withBookings(action) {
-  load('./bookings-screen.js').then((loaded) => {
-    bookings = loaded;
-    action();
-  }, showFailure);
-}
-
 const SCREENS = {
   sell: sellScreen,
   times: timesScreen,
   amount: amountScreen,
   claim: claimScreen,
-  bookings: () => bookings.bookingsScreen(),
-  booking: () => bookings.bookingScreen(),
-  drawer: drawerScreen,
+  bookings: () => modules['bookings-screen'].bookingsScreen(),
+  booking: () => modules['bookings-screen'].bookingScreen(),
+  drawer: () => modules['drawer-screen'].drawerScreen(),
 };
 
 /**
@@ -48,26 +36,29 @@ const SCREENS = {
  * @returns {[string, unknown]}
  */
 function currentScreen() {
-  const { sale, refund, owed } = saved;
-  if (owed) return ['owed', owedScreen()];
-  if (refund) return [refund.returned ? 'refunded' : 'refund', refundScreen(refund)];
+  const { sale, refund, debt, owed } = saved;
+  if (owed) return ['owed', owedScreen(owed)];
+  if (debt) return modules.debt.debtScreen(debt);
+  if (refund) return [refund.returned ? 'refunded' : 'refund', modules.refund.refundScreen(refund)];
+  if (sale?.isSplitting) return sale.cardPart ? ['card', cardScreen(sale)] : ['split', splitScreen(sale)];
   if (sale?.method) return [sale.method, (sale.method === 'cash' ? cashScreen : cardScreen)(sale)];
   if (sale?.legs) return ['codes', codesScreen(sale)];
-  return [state.screen, SCREENS[state.screen]()];
+  return [state.screen === 'drawer' && state.move ? 'move' : state.screen, SCREENS[state.screen]()];
 }
 
-const isBusy = () => Boolean(saved.sale ?? saved.refund ?? saved.owed ?? saved.pending);
+const isBusy = () => Boolean(saved.sale ?? saved.refund ?? saved.debt ?? saved.owed ?? saved.pending);
 
-function showDrawer() {
-  show('drawer', { closed: undefined });
-  loadDrawers().catch(showFailure);
-}
+const showDrawer = () =>
+  using('drawer-screen', () => {
+    show('drawer', { closed: undefined });
+    return loadDrawers();
+  });
 
 function header() {
   const current = state.screen === 'drawer' ? 'drawer' : state.screen.startsWith('booking') ? 'bookings' : 'sell';
   const pages = /** @type {const} */ ([
     ['sell', () => show('sell')],
-    ['bookings', () => withBookings(() => bookings.showSoldToday())],
+    ['bookings', () => using('bookings-screen', ({ showSoldToday }) => showSoldToday())],
     ['drawer', showDrawer],
   ]);
   return html`<header class="bar">
@@ -135,10 +126,10 @@ function drawOnce() {
 
 /** @param {string} code What a hand scanner has typed outside of a field. */
 function onScan(code) {
-  if (saved.sale?.legs && !saved.sale.method) applyCode('gift-cards', code);
+  if (saved.sale?.legs && !saved.sale.method && !saved.owed) applyCode('gift-cards', code);
   else if (isBusy()) return;
   else if (state.screen === 'claim') takeClaim(code);
-  else withBookings(() => bookings.find(code));
+  else void using('bookings-screen', ({ find }) => find(code));
 }
 
 /** @param {KeyboardEvent} event */
@@ -211,7 +202,7 @@ const becomeOnlyTab = () =>
     });
   });
 
-/** Loads session and venue. Returns whether this person may sell here. */
+/** Loads session, venue and the modules that continue what was under way. Returns whether this person may sell here. */
 async function connect() {
   for (;;) {
     try {
@@ -219,7 +210,13 @@ async function connect() {
       if (!['counter', 'manager', 'operator'].includes(role) || !venues.includes(venueId)) {
         return void showMessage('forbidden');
       }
-      await Promise.all([loadCatalogue(), loadDrawers()]);
+      await Promise.all([
+        loadCatalogue(),
+        loadDrawers(),
+        saved.refund && loadModule('refund'),
+        saved.debt && loadModule('debt'),
+        saved.pending?.path.includes('/drawers/') && loadModule('drawer-screen'),
+      ]);
       return true;
     } catch (error) {
       if (hasStatus(error, 401)) return void location.replace('/staff/');
@@ -236,8 +233,8 @@ async function start() {
   // Sessions, locks and random keys need HTTPS.
   if (!isSecureContext) return location.replace('/staff/');
   await becomeOnlyTab();
-  if (!(await connect())) return;
   restore();
+  if (!(await connect())) return;
   await refreshSlots();
   changes.addEventListener('change', draw);
   draw();

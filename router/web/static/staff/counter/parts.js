@@ -5,6 +5,7 @@
 import { formatAmount } from '../office/money.js';
 import { formatNumber } from '../texts.js';
 import { html, isolated } from '../view.js';
+import { inCoins } from './drawer.js';
 import { state, update } from './state.js';
 import { amount, filled, itemName, text, visitName } from './words.js';
 
@@ -71,6 +72,23 @@ export const pieceName = (piece) =>
 export function bigAmount(minorUnits) {
   const written = amount(minorUnits);
   return html`<span class=${written.length > 6 ? 'money long' : 'money'} dir="ltr">${written}</span>`;
+}
+
+/**
+ * Money that the cashier has to give back; if the amount is negative, to take.
+ * @param {import('./types.js').Method} method
+ * @param {number} minorUnits Cash is rounded here.
+ */
+export function handOver(method, minorUnits) {
+  const labels = /** @type {const} */ ({
+    cash: ['giveBack', 'stillToPay'],
+    card: ['refundOnTerminal', 'typeIntoTerminal'],
+  });
+  const value = Math.abs(method === 'cash' ? inCoins(minorUnits) : minorUnits);
+  return (
+    value > 0 &&
+    html`<div class="result"><h3>${text(labels[method][minorUnits < 0 ? 1 : 0])}</h3>${bigAmount(value)}</div>`
+  );
 }
 
 /**

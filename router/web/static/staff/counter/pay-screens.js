@@ -1,34 +1,50 @@
 /**
- * The screens of a sale whose places are held: cash, card, and codes.
- * @import { Purchase } from './types.js'
+ * The screens of a sale whose places are held: cash, card, a part by card, and codes.
+ * @import { Purchase, Sale, Saved } from './types.js'
  */
 import { parseAmount } from '../office/money.js';
 import { formatNumber } from '../texts.js';
 import { html } from '../view.js';
 import { cartPeople } from './cart.js';
 import { likelyTenders, piecesFor } from './cash.js';
+import { inCoins } from './drawer.js';
 import * as parts from './parts.js';
 import { dueOf, itemsOf } from './purchase.js';
-import { applyCode, confirmSale, stepBack } from './sale.js';
+import { applyCode, confirmSale, continueWith, removeCode, startSplit, stepBack } from './sale.js';
 import { payButtons } from './sell-screen.js';
-import { save, saved, state, update } from './state.js';
+import { save, state, update } from './state.js';
 import { amount, filled, text, venueTime } from './words.js';
 
-const { amountHint, bigAmount, decision, field, heading, pieceName, submitting } = parts;
+const { amountHint, bigAmount, decision, field, handOver, heading, pieceName, submitting, sumLine } = parts;
 
-/** @param {Purchase} sale */
-const heldPanel = (sale) =>
-  html`<section class="sale" aria-label=${text('thisSale')}>
+/**
+ * The line for the difference between an amount and the cash that pays it, if there is one.
+ * @param {number} cash
+ */
+export const roundingLine = (cash) => inCoins(cash) !== cash && sumLine(text('rounding'), inCoins(cash) - cash);
+
+/** @param {Sale} sale */
+function heldPanel(sale) {
+  const isCash = sale.method === 'cash' && !sale.isSplitting;
+  const byCard = (isCash && sale.cardPart) || 0;
+  const rest = dueOf(sale) - byCard;
+  const label = sale.isSplitting ? 'toPay' : (sale.method ?? 'toPay');
+  return html`<section class="sale" aria-label=${text('thisSale')}>
     <div class="lines" tabindex="0">
       ${parts.itemLists(itemsOf(sale))}
       ${sale.discount && html`<p>${parts.discountNote(sale)}</p>`}
-      ${sale.gift_cards?.map((card) => html`<ul>${parts.sumLine(filled('giftCardEnding', { last4: card.last4 }), -card.amount.amount)}</ul>`)}
+      <ul>
+        ${sale.gift_cards?.map((card) => sumLine(filled('giftCardEnding', { last4: card.last4 }), -card.amount.amount))}
+        ${byCard > 0 && sumLine(text('card'), -byCard)} ${isCash && roundingLine(rest)}
+      </ul>
     </div>
     <div class="checkout">
-      <div role="status">${parts.totalLine(text(sale.method ?? 'toPay'), dueOf(sale))}</div>
-      ${!sale.method && payButtons(dueOf(sale))}
+      <div role="status">${parts.totalLine(text(label), isCash ? inCoins(rest) : rest)}</div>
+      ${!sale.method && payButtons(rest)}
+      ${isCash && !byCard && html`<button onClick=${() => startSplit(sale)}>${text('partByCard')}</button>`}
     </div>
   </section>`;
+}
 
 /** @param {'paid' | 'approved'} word */
 const confirmLabel = (word) =>
@@ -38,21 +54,26 @@ const confirmLabel = (word) =>
 const heldUntil = ({ expires_at: end }) =>
   end && html`<p class="faint">${filled('heldUntil', { time: venueTime(end) })}</p>`;
 
-/** @param {Purchase} sale */
-export function cashScreen(sale) {
+/**
+ * Asks what the visitor has handed over, and shows the change.
+ * @param {number} exact What is due before rounding.
+ * @param {{ picked?: number, onPick(tendered: number): unknown, onPaid(tendered: number): unknown }} step
+ * @param {unknown} buttons They submit the form.
+ */
+export function cashForm(exact, { picked, onPick, onPaid }, buttons) {
   const { currency } = state.venue;
-  const due = dueOf(sale);
+  const due = inCoins(exact);
   const typed = state.typed.tendered?.trim();
-  const tendered = typed ? parseAmount(typed, currency) : (sale.tendered ?? due);
+  const tendered = typed ? parseAmount(typed, currency) : (picked ?? due);
   const change = (tendered ?? due) - due;
   const pick = (/** @type {number} */ value) => {
     update({ typed: {}, problem: undefined });
-    save({ sale: { ...sale, tendered: value } });
+    onPick(value);
   };
   const submit = () => {
     if (tendered === undefined) update({ problem: amountHint() });
     else if (change < 0) update({ problem: filled('atLeast', { amount: amount(due) }) });
-    else confirmSale(tendered);
+    else onPaid(tendered);
   };
   const pieces = piecesFor(Math.max(change, 0), currency).map(
     ([piece, count]) => (count > 1 ? `${formatNumber(count)} × ` : '') + pieceName(piece),
@@ -74,48 +95,98 @@ export function cashScreen(sale) {
         ${bigAmount(Math.abs(change))}
         <p class="parts">${pieces.join(' + ')}</p>
       </div>
-      ${decision(text('back'), stepBack, confirmLabel('paid'))}
+      ${buttons}
+    </form>`;
+}
+
+/**
+ * @param {number} due
+ * @param {unknown} buttons
+ * @param {unknown} [note]
+ */
+export const cardForm = (due, buttons, note) =>
+  html`<div class="work">
+    ${heading(text('typeIntoTerminal'))}
+    <div class="result">${bigAmount(due)} ${note}</div>
+    <h3 class="ask">${text('terminalSays')}</h3>
+    ${buttons}
+  </div>`;
+
+/** @param {Sale} sale */
+export function cashScreen(sale) {
+  const { cardPart = 0, tendered: picked } = sale;
+  const onPick = (/** @type {number} */ tendered) => save({ sale: { ...sale, tendered } });
+  const buttons = decision(text(cardPart ? 'undoCardPart' : 'back'), stepBack, confirmLabel('paid'));
+  return [cashForm(dueOf(sale) - cardPart, { picked, onPick, onPaid: confirmSale }, buttons), heldPanel(sale)];
+}
+
+/**
+ * The card pays everything, or its part before the cash pays the rest.
+ * @param {Sale} sale
+ */
+export function cardScreen(sale) {
+  const buttons = sale.cardPart
+    ? decision(text('declined'), stepBack, `${text('approved')} ${text('restInCash')}`, () =>
+        continueWith({ isSplitting: false }),
+      )
+    : decision(text('declined'), stepBack, confirmLabel('approved'), confirmSale);
+  return [cardForm(sale.cardPart ?? dueOf(sale), buttons, heldUntil(sale)), heldPanel(sale)];
+}
+
+/** @param {Sale} sale */
+export function splitScreen(sale) {
+  const { currency } = state.venue;
+  const due = dueOf(sale);
+  const cardPart = parseAmount(state.typed.cardPart ?? '', currency);
+  const submit = () => {
+    if (!cardPart) update({ problem: amountHint() });
+    else if (cardPart >= due) update({ problem: filled('atMost', { amount: amount(due - 1) }) });
+    else continueWith({ cardPart });
+  };
+  return html`
+    <form class="work" onSubmit=${submitting(submit)}>
+      ${heading(text('partByCard'))}
+      <div class="row">${field('cardPart', `${text('card')}, ${currency}`, { inputmode: 'decimal', required: true })}</div>
+      <div class="result" role="status"><h3>${text('cash')}</h3>${bigAmount(inCoins(Math.max(0, due - (cardPart ?? 0))))}</div>
+      ${decision(text('back'), stepBack, text('toTerminal'))}
     </form>
     ${heldPanel(sale)}`;
 }
-
-/** @param {Purchase} sale */
-export const cardScreen = (sale) => html`
-  <div class="work">
-    ${heading(text('typeIntoTerminal'))}
-    <div class="result">${bigAmount(dueOf(sale))} ${heldUntil(sale)}</div>
-    <h3 class="ask">${text('terminalSays')}</h3>
-    ${decision(text('declined'), stepBack, confirmLabel('approved'), confirmSale)}
-  </div>
-  ${heldPanel(sale)}`;
 
 /** @param {Purchase} sale */
 export function codesScreen(sale) {
   /**
    * @param {Parameters<typeof applyCode>[0]} kind
    * @param {'promoCode' | 'giftCard'} label
-   * @param {'applyCode' | 'payWithCard'} action
+   * @param {'applyCode' | 'replaceCode' | 'payWithCard'} action
    */
   const form = (kind, label, action) =>
     html`<form key=${kind} class="row" onSubmit=${submitting(() => applyCode(kind, state.typed[kind] ?? ''))}>
       ${field(kind, text(label), { required: true })}<button>${text(action)}</button>
     </form>`;
+  /** @type {(path: string, code: string) => unknown} */
+  const remove = (path, code) =>
+    html`<button key=${path} onClick=${() => removeCode(path)}><span>${filled('takeOff', { code })}</span></button>`;
   return html`
     <div class="work">
       ${heading(text('useCode'))}
-      ${!sale.discount && !sale.gift_cards?.length && form('promo-code', 'promoCode', 'applyCode')}
+      ${form('promo-code', 'promoCode', sale.discount ? 'replaceCode' : 'applyCode')}
       ${dueOf(sale) > 0 && form('gift-cards', 'giftCard', 'payWithCard')}
+      <div class="entered">
+        ${sale.discount && remove('promo-code', sale.discount.code)}
+        ${sale.gift_cards?.map(({ last4 }) => remove(`gift-cards/${last4}`, `…${last4}`))}
+      </div>
       ${heldUntil(sale)} ${decision(text('back'), stepBack)}
     </div>
     ${heldPanel(sale)}`;
 }
 
-/** The cashier took money, and then the sale failed. This screen stays until the money is back with the visitor. */
-export function owedScreen() {
-  const { amount: owed = 0, method } = saved.owed ?? {};
-  return html`<div class="work">
-    ${heading(text('nothingSold'))}
-    <div class="result"><h3>${text(method === 'card' ? 'refundOnTerminal' : 'giveBack')}</h3>${bigAmount(owed)}</div>
+/**
+ * The cashier took money, and then the sale failed or cost more. This screen stays until that is put right.
+ * @param {NonNullable<Saved['owed']>} owed
+ */
+export const owedScreen = ({ amount: owed, method, cardPart = 0 }) =>
+  html`<div class="work">
+    ${heading(text(owed < 0 ? 'statusSold' : 'nothingSold'))} ${handOver(method, owed)} ${handOver('card', cardPart)}
     <div class="decide"><button onClick=${() => save({ owed: undefined })}>${text('done')}</button></div>
   </div>`;
-}

@@ -2,8 +2,8 @@
  * Reads bookings and orders alike. The counter sells with a booking, and with an order if a code is involved.
  * @import { Purchase, Sold, TaxDocument } from './types.js'
  */
-import { get } from './server.js';
-import { state } from './state.js';
+import { get, refusalOf } from './server.js';
+import { state, venuePath } from './state.js';
 
 /** @param {Sold} sold */
 export const pathOf = ({ id, legs }) => `/v1/${legs ? 'orders' : 'bookings'}/${id}`;
@@ -31,6 +31,37 @@ export const sumOf = (items) => items.reduce((sum, { total }) => sum + total.amo
  */
 export const dueOf = ({ due, total }) => (due ?? total).amount;
 
+/**
+ * What counters have kept of a sale in cash, before rounding, and by card. Refunds use up the cash first.
+ * @param {Purchase} purchase
+ */
+export function paidAtCounter(purchase) {
+  const { method, cardPart, counter_payment: payment } = purchase;
+  const paid = payment
+    ? payment.amount.amount - (payment.returned?.amount ?? 0)
+    : method
+      ? sumOf(remainingOf(purchase))
+      : 0;
+  const card =
+    (payment?.method ?? method) === 'card' ? paid : Math.min(paid, payment?.card_amount?.amount ?? cardPart ?? 0);
+  return { cash: paid - card, card };
+}
+
+/**
+ * What the visitor owes for a sale; negative if the museum owes a refund. Nothing if the cluster keeps no such list.
+ * @param {Sold} sold
+ */
+export async function balanceOf({ reference }) {
+  try {
+    /** @type {{ data: { kind: string, amount: import('../types.js').Money }[] }} */
+    const { data } = await get(`${venuePath}/owed?booking=${reference}`);
+    return data.reduce((sum, { kind, amount }) => sum + (kind === 'refund' ? -1 : 1) * amount.amount, 0);
+  } catch (error) {
+    if (refusalOf(error)?.code !== 'nodes_behind') throw error;
+    return undefined;
+  }
+}
+
 /** @param {Sold} sold */
 export const isSold = ({ status }) => ['confirmed', 'redeemed', 'done'].includes(status);
 
@@ -42,6 +73,7 @@ export const reload = async (purchase) => ({
   .../** @type {Sold} */ (await get(pathOf(purchase))),
   method: purchase.method,
   tendered: purchase.tendered,
+  cardPart: purchase.cardPart,
 });
 
 /**

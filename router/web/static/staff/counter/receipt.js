@@ -1,19 +1,22 @@
 /**
- * What the counter prints on 80 mm paper: receipts with tickets and gift cards, refunds, and a drawer's count. The
- * paper is an element that only the print stylesheet shows.
- * @import { Drawer, Item, Purchase, Refund, TaxDocument, Ticket } from './types.js'
+ * Prints on 80 mm paper: receipts with tickets and gift cards, and the parts that other papers share. The paper is an
+ * element that only the print stylesheet shows.
+ * @import { Item, Purchase, TaxDocument, Ticket } from './types.js'
  */
+import { hasStatus } from '../api.js';
 import { formatNumber, locale } from '../texts.js';
 import { html, isolated } from '../view.js';
-import { differenceText } from './drawer.js';
+import { inCoins } from './drawer.js';
 import { bySlot, discountNote, documentName } from './parts.js';
-import { documentsOf, remainingOf, sumOf } from './purchase.js';
-import { getText, load, now } from './server.js';
+import { documentsOf, paidAtCounter, remainingOf, sumOf } from './purchase.js';
+import { getText, load, lookUp } from './server.js';
 import { state, update } from './state.js';
 import { amount, filled, fullDate, itemName, readSlot, text, venueTime, visitName } from './words.js';
 
 /** Tickets whose codes are requested at the same time. */
 const PARALLEL = 6;
+/** A gift card ends at local midnight, give or take an hour of summer time. This much earlier it is its last day. */
+const LAST_DAY_MS = 22 * 3_600_000;
 
 /** Papers are printed in the order in which they were asked for. */
 let queue = Promise.resolve();
@@ -22,7 +25,7 @@ let queue = Promise.resolve();
  * @param {() => unknown} compose Returns the paper's content.
  * @param {() => unknown} [onPrint]
  */
-function printPaper(compose, onPrint) {
+export function printPaper(compose, onPrint) {
   queue = queue.then(async () => {
     try {
       update({ paper: await compose() });
@@ -71,14 +74,20 @@ async function giftCardCode(code) {
  * @param {number} value
  * @param {string} [className]
  */
-const row = (label, value, className) =>
+export const row = (label, value, className) =>
   html`<tr class=${className}><th scope="row">${label}</th><td class="number">${amount(value)}</td></tr>`;
+
+/**
+ * The difference between an amount and the cash that pays it, if there is one.
+ * @param {number} cash
+ */
+export const roundingRow = (cash) => inCoins(cash) !== cash && row(text('rounding'), inCoins(cash) - cash);
 
 /**
  * @param {string | number} at
  * @param {TaxDocument[]} documents
  */
-function head(at, documents) {
+export function head(at, documents) {
   const { name, address, city } = state.venue;
   const seller = documents[0]?.seller ?? state.venue.seller;
   const lines = seller ? [seller.name, seller.address, seller.register] : [address ?? city];
@@ -97,7 +106,7 @@ function head(at, documents) {
  * @param {TaxDocument[]} documents
  * @param {1 | -1} sign
  */
-function bill(items, documents, sign) {
+export function bill(items, documents, sign) {
   /** @type {Map<number, { net: number, tax: number }>} */
   const rates = new Map();
   for (const { kind, taxes } of documents) {
@@ -127,7 +136,7 @@ function bill(items, documents, sign) {
  * @param {Purchase} purchase
  * @param {TaxDocument[]} documents
  */
-function foot({ reference }, documents) {
+export function foot({ reference }, documents) {
   const { seller, notice } = documents.at(-1) ?? {};
   return html`
     <div>
@@ -161,12 +170,23 @@ async function ticketParts({ tickets = [] }) {
   });
 }
 
+/** @param {string} code */
+async function lastDayOf(code) {
+  /** @type {{ expires_at?: string }} */
+  const { expires_at: end } = await lookUp('/v1/gift-card-lookups', { code }).catch((error) =>
+    // Wrong codes of earlier visitors must not keep this one from their card.
+    hasStatus(error, 404, 429) ? {} : Promise.reject(error),
+  );
+  const day = end && fullDate(Date.parse(end) - LAST_DAY_MS, { dateStyle: 'medium' });
+  return day && html`<p>${filled('validThrough', { day })}</p>`;
+}
+
 /** @param {Item} item */
 const giftCardPart = async ({ gift_card: code, total, ...item }) =>
   code &&
   html`<section class="gift">
     ${await giftCardCode(code)}
-    <div><h2>${isolated(itemName(item))}</h2><p><b>${amount(total.amount)} ${total.currency}</b></p></div>
+    <div><h2>${isolated(itemName(item))}</h2><p><b>${amount(total.amount)} ${total.currency}</b></p>${await lastDayOf(code)}</div>
     <p class="code" dir="ltr">${code}</p>
   </section>`;
 
@@ -178,54 +198,20 @@ const giftCardPart = async ({ gift_card: code, total, ...item }) =>
 export const printSale = (purchase, { isCopy, onPrint }) =>
   printPaper(async () => {
     const [tickets, documents] = await Promise.all([ticketParts(purchase), documentsOf(purchase)]);
-    const { method, tendered, gift_cards: cards = [], counter_payment: payment } = purchase;
+    const { tendered, gift_cards: cards = [] } = purchase;
     const items = remainingOf(purchase);
-    const paid = payment ? payment.amount.amount - (payment.returned?.amount ?? 0) : sumOf(items);
-    const change = (tendered ?? paid) - paid;
+    const { cash, card: byCard } = paidAtCounter(purchase);
+    const change = Math.max(0, (tendered ?? 0) - inCoins(cash));
     return html`
       ${isCopy && html`<p><b>${text('copy')}</b></p>`} ${head(purchase.confirmed_at ?? purchase.created_at, documents)}
       <table>
         <tbody>
           ${bill(items, documents, 1)}
           ${cards.map((card) => row(filled('giftCardEnding', { last4: card.last4 }), card.amount.amount - (card.returned?.amount ?? 0)))}
-          ${method && row(text(method), paid + change)} ${change > 0 && row(text('change'), change)}
+          ${byCard > 0 && row(text('card'), byCard)} ${roundingRow(cash)}
+          ${cash > 0 && row(text('cash'), inCoins(cash) + change)} ${change > 0 && row(text('change'), change)}
         </tbody>
       </table>
       ${purchase.discount && html`<p>${discountNote(purchase)}</p>`} ${foot(purchase, documents)}
       ${tickets} ${await Promise.all(items.map(giftCardPart))}`;
   }, onPrint);
-
-/**
- * @param {Refund} refund
- * @param {Item[]} items
- */
-export const printRefund = ({ purchase, returned }, items) =>
-  printPaper(async () => {
-    const notes = (await documentsOf(purchase)).filter(({ kind }) => kind === 'credit_note');
-    const documents = sumOf(items) > 0 ? notes.slice(-1) : [];
-    const ways = /** @type {const} */ (['cash', 'card', 'giftCard', 'online']);
-    return html`
-      ${head(now(), documents)}
-      <h2>${text('refund')}</h2>
-      <table>
-        <tbody>${bill(items, documents, -1)} ${ways.map((way) => (returned?.[way] ? row(text(way), -returned[way]) : undefined))}</tbody>
-      </table>
-      ${foot(purchase, documents)}`;
-  });
-
-/** @param {Drawer} drawer */
-export const printDrawer = (drawer) =>
-  printPaper(
-    () => html`
-      ${head(drawer.closed_at ?? now(), [])}
-      <h2>${text('drawer')} ${isolated(drawer.drawer)}</h2>
-      <table>
-        <tbody>
-          ${row(filled('openedAt', { time: venueTime(drawer.opened_at, 'both') }), drawer.float.amount)}
-          ${row(text('cashSales'), drawer.sales.amount)} ${row(text('givenBack'), -(drawer.given_back?.amount ?? 0))}
-          ${row(text('expected'), drawer.expected.amount)} ${row(text('counted'), drawer.counted?.amount ?? 0, 'sum')}
-        </tbody>
-      </table>
-      <p><b>${differenceText(drawer.difference?.amount ?? 0)}</b></p>
-      <p>${isolated(state.session?.name ?? '')}</p>`,
-  );

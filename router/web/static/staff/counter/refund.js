@@ -5,11 +5,11 @@
  */
 import { html } from '../view.js';
 import { refreshSlots } from './catalogue.js';
-import { openDrawer } from './drawer.js';
-import { bigAmount, decision, heading, icon, itemLists, totalLine } from './parts.js';
-import { itemsOf, pathOf, reload, remainingOf, sumOf } from './purchase.js';
-import { printRefund } from './receipt.js';
-import { begin, explain, finish, handlers } from './server.js';
+import { inCoins, openDrawer, paymentBy } from './drawer.js';
+import { bigAmount, decision, handOver, heading, icon, itemLists, totalLine } from './parts.js';
+import { balanceOf, documentsOf, itemsOf, paidAtCounter, pathOf, reload, remainingOf, sumOf } from './purchase.js';
+import { bill, foot, head, printPaper, roundingRow, row } from './receipt.js';
+import { begin, explain, finish, handlers, isFromEarlierSession, now, showFailure, using } from './server.js';
 import { save, saved, show, state, update } from './state.js';
 import { amount, filled, text, venueTime } from './words.js';
 
@@ -21,36 +21,51 @@ export function startRefund({ purchase, lines = remainingOf(purchase).map(({ lin
 }
 
 /** @param {Refund} refund */
-export const refundedItems = ({ purchase, lines }) => itemsOf(purchase).filter(({ line }) => lines.includes(line));
+const refundedItems = ({ purchase, lines }) => itemsOf(purchase).filter(({ line }) => lines.includes(line));
 
-/** @param {Refund} refund */
-function sendRefund(refund) {
+/** @param {Purchase} purchase */
+const isSplit = ({ cardPart, counter_payment: payment }) => Boolean(cardPart || payment?.card_amount);
+
+/**
+ * A request with `payment` refunds everything in that way. Without it, the cash leaves the drawer that took it; an order
+ * refunds the rest by card, and a booking owes it.
+ * @param {Refund} refund
+ */
+async function sendRefund(refund) {
   const { purchase, lines } = refund;
   const method = sumOf(refundedItems(refund)) > 0 ? purchase.method : undefined;
   if (method === 'cash' && !openDrawer()) return update({ problem: text('openDrawerFirst') });
-  const payment = method && { method, drawer: method === 'cash' ? saved.drawer : undefined };
+  // Only its invoice says whether a booking was split. With this device's drawer, the server can decide instead.
+  const mayBeSplit = purchase.cardPart === undefined && purchase.drawer === saved.drawer;
+  const mayStayOwed = method === 'cash' ? isSplit(purchase) || mayBeSplit : !purchase.method;
+  const balance = mayStayOwed && !purchase.legs ? await balanceOf(purchase) : undefined;
+  if (saved.refund !== refund) return;
+  const payment = method && balance === undefined && !isSplit(purchase) ? paymentBy(method) : undefined;
   // The lines are always named: if another counter has refunded one meanwhile, the request is refused.
-  begin('refund', `${pathOf(purchase)}/cancel`, { lines, payment });
+  begin('refund', `${pathOf(purchase)}/cancel`, { lines, payment }, { refund: { ...refund, balance } });
 }
 
 /**
- * How much goes back in each way. An order divides its refunds itself.
+ * How much goes back in each way, before cash is rounded. An order divides its refunds itself.
  * @param {Refund} refund
  * @param {Sold} after
  */
-function returnedBy(refund, after) {
-  const { purchase: before } = refund;
+async function returnedBy(refund, after) {
+  const { purchase: before, balance } = refund;
   const growth = (/** @type {(sold: Sold) => ({ amount: number } | undefined)[] | undefined} */ amounts) =>
     [after, before]
       .map((sold) => (amounts(sold) ?? []).reduce((sum, money) => sum + (money?.amount ?? 0), 0))
       .reduce((a, b) => a - b);
-  const owed = growth((sold) => [sold.counter_payment?.owed]);
-  const atCounter = after.legs
-    ? growth((sold) => [sold.counter_payment?.returned]) - owed
-    : sumOf(refundedItems(refund));
+  // What no counter has paid now is owed, as far as it does not offset an unpaid amount.
+  const left = balance === undefined ? 0 : ((await balanceOf(after)) ?? 0);
+  const notPaid = balance === undefined ? growth((sold) => [sold.counter_payment?.owed]) : balance - left;
+  const owed = balance === undefined ? notPaid : Math.max(0, Math.min(notPaid, -left));
+  const all = after.legs ? growth((sold) => [sold.counter_payment?.returned]) : sumOf(refundedItems(refund));
+  // A terminal refuses nothing, so what an order still owes is cash.
+  const inCash = after.legs ? Math.min(all, paidAtCounter(before).cash) : before.method === 'cash' ? all : 0;
   return {
-    cash: before.method === 'cash' ? atCounter : 0,
-    card: before.method === 'card' ? atCounter : 0,
+    cash: Math.max(0, inCash - Math.max(0, notPaid)),
+    card: before.method ? all - Math.max(inCash, notPaid) : 0,
     owed,
     giftCard: growth((sold) => sold.gift_cards?.map(({ returned }) => returned)),
     online: growth((sold) => sold.refunds?.map((entry) => entry.amount)),
@@ -58,10 +73,10 @@ function returnedBy(refund, after) {
 }
 
 /** @param {Sold} after */
-function complete(after) {
+async function complete(after) {
   const { refund, last } = saved;
   finish({
-    refund: refund && { ...refund, returned: returnedBy(refund, after) },
+    refund: refund && { ...refund, returned: await returnedBy(refund, after) },
     last: last?.id === after.id ? undefined : last,
   });
   void refreshSlots();
@@ -71,14 +86,11 @@ handlers.refund = {
   done: complete,
   async refused(problem, pending) {
     const { refund } = saved;
-    // After a new sign-in the key is unknown, and the first attempt may have succeeded.
-    if (refund && pending.session !== state.session?.expires_at) {
+    if (refund && isFromEarlierSession(pending)) {
       const current = await reload(refund.purchase);
       if (!remainingOf(current).some(({ line }) => refund.lines.includes(line))) return complete(current);
     }
-    const isDrawerShort = problem.code === 'quantity_out_of_range' && /drawer/.test(problem.detail);
-    state.problem =
-      problem.code === 'slot_in_past' ? text('tooLate') : isDrawerShort ? text('drawerShort') : explain(problem);
+    state.problem = problem.code === 'slot_in_past' ? text('tooLate') : explain(problem);
     finish();
   },
 };
@@ -112,39 +124,62 @@ function questionScreen(refund) {
       <div class="result">${bigAmount(sumOf(items))}</div>
       <ul class="steps">
         <li>${icon('tick')}<span>${text('payOutAfter')}</span></li>
+        ${isSplit(purchase) && html`<li>${icon('warning')}<span>${text('sameDrawer')}</span></li>`}
         ${hasTickets && html`<li>${icon('stop')}<span>${text('takeTickets')}</span></li>`}
         ${hasTickets && html`<li>${icon('diamond')}<span>${filled('possibleUntil', { time: venueTime(until, 'both') })}</span></li>`}
       </ul>
-      ${decision(text('keepSale'), keep, label, () => sendRefund(refund))}
+      ${decision(text('keepSale'), keep, label, () => sendRefund(refund).catch(showFailure))}
     </div>
     ${panel(refund)}`;
 }
 
-const WAYS = /** @type {const} */ ([
-  ['cash', 'giveBack'],
-  ['card', 'refundOnTerminal'],
-  ['owed', 'stillOwed'],
+/** @param {Refund} refund */
+const printRefund = (refund) =>
+  printPaper(async () => {
+    const { purchase, returned } = refund;
+    const items = refundedItems(refund);
+    const notes = (await documentsOf(purchase)).filter(({ kind }) => kind === 'credit_note');
+    const documents = sumOf(items) > 0 ? notes.slice(-1) : [];
+    const cash = returned?.cash ?? 0;
+    const ways = /** @type {const} */ (['card', 'giftCard', 'online', 'owed']);
+    return html`
+      ${head(now(), documents)}
+      <h2>${text('refund')}</h2>
+      <table>
+        <tbody>
+          ${bill(items, documents, -1)} ${roundingRow(-cash)} ${cash > 0 && row(text('cash'), -inCoins(cash))}
+          ${ways.map((way) => (returned?.[way] ? row(text(way), -returned[way]) : undefined))}
+        </tbody>
+      </table>
+      ${foot(purchase, documents)}`;
+  });
+
+/** The ways in which the cashier hands out nothing. */
+const OTHER_WAYS = /** @type {const} */ ([
   ['giftCard', 'backToGiftCard'],
   ['online', 'backOnline'],
+  ['owed', 'stillOwed'],
 ]);
 
 /** @param {Refund} refund */
 export function refundScreen(refund) {
-  const { returned } = refund;
+  const { purchase, returned } = refund;
   if (!returned) return questionScreen(refund);
-  const ways = WAYS.filter(([way]) => returned[way] > 0);
+  const ways = OTHER_WAYS.filter(([way]) => returned[way] > 0);
   const leave = () => {
     show('sell');
     save({ refund: undefined });
   };
+  const settle = () => using('debt', ({ settleRefund }) => settleRefund(purchase));
   return html`
     <div class="work">
-      ${heading(text('refunded'))}
+      ${heading(text('refunded'))} ${handOver('cash', returned.cash)} ${handOver('card', returned.card)}
       ${ways.map(([way, label]) => html`<div class="result"><h3>${text(label)}</h3>${bigAmount(returned[way])}</div>`)}
-      ${ways.length === 0 && html`<p class="parts">${text('nothingToGive')}</p>`}
+      ${!Object.values(returned).some(Boolean) && html`<p class="parts">${text('nothingToGive')}</p>`}
       <div class="decide">
-        <button onClick=${() => printRefund(refund, refundedItems(refund))}>${text('printRefund')}</button>
-        <button class="main" onClick=${leave}>${text('done')}</button>
+        <button onClick=${() => printRefund(refund)}>${text('printRefund')}</button>
+        ${returned.owed > 0 && html`<button class="main" onClick=${settle}>${text('payOutRest')}</button>`}
+        <button class=${returned.owed > 0 ? '' : 'main'} onClick=${leave}>${text('done')}</button>
       </div>
     </div>
     ${panel(refund)}`;

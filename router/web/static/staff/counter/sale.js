@@ -3,13 +3,13 @@
  * @import { Method, Purchase, Sold } from './types.js'
  * @import { Problem } from '../types.js'
  */
-import { ApiError } from '../api.js';
+import { ApiError, hasStatus } from '../api.js';
 import { cartRequest, cartTotal } from './cart.js';
 import { loadCatalogue, refreshSlots } from './catalogue.js';
-import { loadDrawers, openDrawer } from './drawer.js';
-import { dueOf, isSold, pathOf, reload } from './purchase.js';
+import { inCoins, loadDrawers, openDrawer, paymentBy } from './drawer.js';
+import { balanceOf, dueOf, isSold, paidAtCounter, pathOf, reload } from './purchase.js';
 import { printSale } from './receipt.js';
-import { begin, explain, finish, finishRefused, handlers, now, release, send } from './server.js';
+import { begin, explain, finish, finishRefused, handlers, now, release, send, showFailure, using } from './server.js';
 import { emptyCart, save, saved, show, state, update, venueId } from './state.js';
 import { money, text } from './words.js';
 
@@ -27,8 +27,8 @@ export function startPayment(way) {
   if (pending || !canSell() || cart.lines.length === 0) return;
   const due = sale ? dueOf(sale) : cartTotal();
   if (way === 'cash' && due > 0 && !openDrawer()) {
-    if (!sale) show('drawer');
-    return update({ problem: text('openDrawerFirst') });
+    const problem = text('openDrawerFirst');
+    return sale ? update({ problem }) : void using('drawer-screen', () => show('drawer', { problem }));
   }
   show('sell');
   if (sale)
@@ -43,7 +43,7 @@ export function startPayment(way) {
  */
 function confirmation(sale) {
   const method = dueOf(sale) > 0 ? sale.method : undefined;
-  const payment = method && { method, drawer: method === 'cash' ? saved.drawer : undefined };
+  const payment = method && { ...paymentBy(method), card_amount: sale.cardPart };
   return ['confirm', `${pathOf(sale)}/confirm`, { payment }, { sale: { ...sale, method, isPaid: true } }];
 }
 
@@ -55,10 +55,46 @@ export function confirmSale(tendered) {
   if (saved.sale) begin(...confirmation({ ...saved.sale, tendered }));
 }
 
+/** Whether the cluster is known to take a payment in two parts. */
+let canSplit = false;
+
+/**
+ * Asks for the part that is paid by card. An older cluster would refuse only after the card was charged, so a route
+ * of the same version is asked first. It checks the version before it reads the ledger, which may give 503.
+ * @param {Purchase} sale
+ */
+export async function startSplit(sale) {
+  try {
+    canSplit ||= (await balanceOf(sale)) !== undefined;
+  } catch (error) {
+    if (!hasStatus(error, 503)) return showFailure(error);
+    canSplit = true;
+  }
+  if (saved.sale !== sale) return;
+  if (canSplit) continueWith({ isSplitting: true, tendered: undefined });
+  else update({ problem: text('needsUpgrade') });
+}
+
+/**
+ * Goes to another step of the payment.
+ * @param {Partial<NonNullable<typeof saved.sale>>} changed
+ * @param {typeof saved.owed} [owed]
+ */
+export function continueWith(changed, owed) {
+  show('sell');
+  if (saved.sale) save({ sale: { ...saved.sale, ...changed }, owed });
+}
+
 /** Back, or the card was declined. The cart stays. An order returns to its codes first. */
 export function stepBack() {
   const { sale, pending } = saved;
   if (!sale || pending) return;
+  if (sale.isSplitting || sale.cardPart) {
+    // On the screen for the cash, the card was charged already.
+    const owed =
+      !sale.isSplitting && sale.cardPart ? { amount: sale.cardPart, method: /** @type {const} */ ('card') } : undefined;
+    return continueWith({ isSplitting: false, cardPart: undefined, tendered: undefined }, owed);
+  }
   show('sell');
   if (sale.legs && sale.method) return void save({ sale: { ...sale, method: undefined } });
   save({ sale: undefined });
@@ -73,15 +109,28 @@ export function applyCode(kind, code) {
   if (saved.sale && code.trim()) begin('code', `${pathOf(saved.sale)}/${kind}`, { code: code.trim() });
 }
 
+/** @param {string} path Such as `promo-code` or `gift-cards/4TFD`. */
+export function removeCode(path) {
+  if (saved.sale) begin('remove code', `${pathOf(saved.sale)}/${path}`);
+}
+
+/**
+ * What the cashier has taken for a sale.
+ * @param {typeof saved.sale} sale
+ */
+const takenFor = (sale) =>
+  sale?.isPaid && sale.method
+    ? { amount: dueOf(sale) - (sale.cardPart ?? 0), method: sale.method, cardPart: sale.cardPart }
+    : undefined;
+
 /**
  * Ends a sale that did not happen. Money that the cashier has taken must go back.
  * @param {Problem} problem
  */
 function fail(problem) {
   const { sale } = saved;
-  const owed = sale?.isPaid && sale.method ? { amount: dueOf(sale), method: sale.method } : undefined;
   state.problem = explain(problem);
-  finish({ sale: undefined, owed });
+  finish({ sale: undefined, owed: takenFor(sale) });
   // The refusal may come from a change of the catalogue or the drawer.
   void Promise.allSettled([sale && release(pathOf(sale)), loadCatalogue(), loadDrawers()]).then(refreshSlots);
 }
@@ -102,14 +151,30 @@ handlers.code = {
     state.typed = {};
     finish({ sale: order });
   },
-  refused: (problem) => (['hold_expired', 'order_state'].includes(problem.code) ? fail : finishRefused)(problem),
+  async refused(problem) {
+    if (!saved.sale || ['hold_expired', 'order_state'].includes(problem.code)) return fail(problem);
+    // The earlier promo code may be gone although the new one was refused.
+    save({ sale: await reload(saved.sale) });
+    finishRefused(problem);
+  },
 };
+
+handlers['remove code'] = { ...handlers.code, method: 'DELETE' };
 
 /** @param {Sold} sold */
 function complete(sold) {
-  const last = { ...sold, method: saved.sale?.method, tendered: saved.sale?.tendered, at: now() };
+  const { sale } = saved;
+  const { method, cardPart = 0 } = sale ?? {};
+  // A blocked gift card was taken off and that refusal was lost, so the retry has recorded more than the cashier took.
+  const isShort = sale && method && (sold.counter_payment?.amount.amount ?? 0) > dueOf(sale);
+  const last = { ...sold, method, cardPart, tendered: isShort ? undefined : sale?.tendered, at: now() };
+  const recorded = method === 'cash' ? inCoins : Number;
+  const owed = isShort
+    ? { method, amount: recorded(dueOf(sale) - cardPart) - recorded(paidAtCounter(last)[method]) }
+    : undefined;
+  if (owed) state.problem = text('cardTakenOff');
   Object.assign(state, { typed: {}, tab: state.products[0]?.id ?? '' });
-  finish({ sale: undefined, cart: emptyCart(), last });
+  finish({ sale: undefined, cart: emptyCart(), last, owed });
   printLast();
   void refreshSlots();
 }
@@ -140,6 +205,15 @@ handlers.confirm = {
     if (problem.code === 'already_confirmed' || problem.code === 'order_state') {
       const current = await reload(sale);
       if (hasSucceeded(current)) return complete(current);
+    }
+    // A blocked gift card was taken off. The places stay held, and the payment begins again with the new amount.
+    if (sale.legs && ['voucher_not_valid', 'payment_required'].includes(problem.code)) {
+      const current = await reload(sale);
+      state.problem = text('cardTakenOff');
+      return finish({
+        sale: { ...current, method: undefined, tendered: undefined, cardPart: undefined },
+        owed: takenFor(sale),
+      });
     }
     // The visitor has paid, so the same places are held again if they are still free.
     if (problem.code !== 'hold_expired' || sale.legs || !cartRequest()) return fail(problem);

@@ -7,12 +7,12 @@ import { formatNumber } from '../texts.js';
 import { html, isolated } from '../view.js';
 import { add, cartPeople, cartTotal, chooseSlot, goodOf, keyOf, lineName, priceOf, setQuantity } from './cart.js';
 import { isOnSale, loadDay, slotOf, slotsOf } from './catalogue.js';
+import { inCoins } from './drawer.js';
 import { amountHint, dayField, decision, field, heading, submitting, summary, totalLine, type } from './parts.js';
-import { dueOf, remainingOf, reload } from './purchase.js';
+import { paidAtCounter, remainingOf, reload } from './purchase.js';
 import { printSale } from './receipt.js';
-import { startRefund } from './refund.js';
 import { canSell, startPayment } from './sale.js';
-import { now, showFailure } from './server.js';
+import { now, showFailure, using } from './server.js';
 import { emptyCart, save, saved, show, state, update } from './state.js';
 import { amount, dayOf, filled, labelFor, readSlot, text, unitName, venueTime, visitName } from './words.js';
 
@@ -165,14 +165,17 @@ function cartPanel(canPay) {
 function lastSale() {
   const { last } = saved;
   if (!last) return undefined;
-  const paid = last.counter_payment?.amount.amount ?? (last.method ? dueOf(last) : 0);
-  const change = (last.tendered ?? paid) - paid;
-  const undo = () => reload(last).then((purchase) => startRefund({ purchase, isUndo: true }), showFailure);
+  const { cash, card } = paidAtCounter(last);
+  const change = (last.tendered ?? 0) - inCoins(cash);
+  const part = (/** @type {'cash' | 'card'} */ way, /** @type {number} */ paid) =>
+    paid > 0 && html` · <span class="when">${text(way)} ${amount(paid)}</span>`;
+  const undo = () =>
+    using('refund', async ({ startRefund }) => startRefund({ purchase: await reload(last), isUndo: true }));
   const printAgain = () => reload(last).then((purchase) => printSale(purchase, { isCopy: true }), showFailure);
   return html`<section class="last-sale" aria-label=${text('lastSale')}>
     <p role="status">
       ${text('lastSale')} ${venueTime(last.at)}: ${summary(remainingOf(last))}
-      ${last.method && html` · <span class="when">${text(last.method)} ${amount(paid)}</span>`}
+      ${part('card', card)}${part('cash', inCoins(cash))}
       ${change > 0 && html` · <b class="when">${text('change')} ${amount(change)}</b>`}
     </p>
     <button onClick=${printAgain}>${text('printAgain')}</button>

@@ -1,7 +1,7 @@
 /**
  * The counter's requests. A write is stored with its idempotency key before it is sent, and is sent again until the
  * server has decided, also after a reload. There is one write at a time, so a second tap does nothing.
- * @import { Pending, TextKey } from './types.js'
+ * @import { Modules, Pending, TextKey } from './types.js'
  * @import { Problem, RequestOptions } from '../types.js'
  */
 import { ApiError, hasStatus, request } from '../api.js';
@@ -51,6 +51,12 @@ async function call(method, path, options) {
 export const get = (path) => call('GET', path, { timeoutMs: READ_MS });
 
 /**
+ * A read whose question is secret, and so is not in the address.
+ * @type {<T>(path: string, body: object) => Promise<T>}
+ */
+export const lookUp = (path, body) => call('POST', path, { body, timeoutMs: READ_MS });
+
+/**
  * A response that is not JSON. Throws on any failure.
  * @param {string} path
  */
@@ -74,6 +80,15 @@ export const load = (path) =>
     throw new ApiError(0);
   });
 
+/** The counter's modules that were loaded at their first use. They import each other only through `using`. */
+export const modules = /** @type {Modules} */ ({});
+
+/** @type {<Name extends keyof Modules>(name: Name) => Promise<Modules[Name]>} */
+export const loadModule = async (name) => (modules[name] = await load(`./${name}.js`));
+
+/** @type {<Name extends keyof Modules>(name: Name, action: (module: Modules[Name]) => unknown) => Promise<unknown>} */
+export const using = (name, action) => loadModule(name).then(action).catch(showFailure);
+
 /**
  * Releases a hold. If that fails, the hold expires.
  * @param {string} path
@@ -84,14 +99,13 @@ export const release = (path) => call('POST', `${path}/release`, { key: crypto.r
  * The problem, if the server has refused the request for good.
  * @param {unknown} error
  */
-const refusalOf = (error) =>
+export const refusalOf = (error) =>
   error instanceof ApiError && error.status < 500 && !hasStatus(error, 0, 401, 408, 429) ? error.problem : undefined;
 
 /**
  * A handler must end with `finish` or `send`, which replace the pending write together with its consequences. If it
  * throws, the write is sent again.
- * @typedef {{ done(result: never): unknown, refused(problem: Problem, pending: Pending): unknown }} Handler
- * @type {Record<string, Handler>}
+ * @type {Record<string, import('./types.js').Handler>}
  */
 export const handlers = {};
 
@@ -108,7 +122,7 @@ export function finishRefused(problem) {
  * Starts a write, unless one is under way.
  * @param {string} kind
  * @param {string} path
- * @param {object} body
+ * @param {object} [body]
  * @param {Partial<typeof saved>} [changed] Is stored together with the write.
  */
 export function begin(kind, path, body, changed) {
@@ -126,6 +140,12 @@ export function begin(kind, path, body, changed) {
  */
 export const send = (kind, path, body, changed) =>
   save({ ...changed, pending: { kind, path, body, key: crypto.randomUUID(), session: state.session?.expires_at } });
+
+/**
+ * After a new sign-in the write's key is unknown, although its first attempt may have succeeded.
+ * @param {Pending} pending
+ */
+export const isFromEarlierSession = ({ session }) => session !== state.session?.expires_at;
 
 let isSending = false;
 
@@ -152,11 +172,12 @@ export async function resume() {
 /** @param {Pending} pending */
 async function attempt(pending) {
   const { kind, path, body, key } = pending;
+  const { method = 'POST', recover } = handlers[kind];
   let isUnfinished = false;
   const onHeaders = (/** @type {Headers} */ headers) => (isUnfinished = headers.has('Retry-After'));
-  let result;
+  let result = isFromEarlierSession(pending) ? await recover?.() : undefined;
   try {
-    result = await call('POST', path, { body, key, onHeaders });
+    result ??= await call(method, path, { body, key, onHeaders });
   } catch (error) {
     const refusal = refusalOf(error);
     if (!refusal) throw error;
@@ -191,6 +212,8 @@ const REFUSALS = {
   voucher_not_valid: 'codeNotValid',
   voucher_used_up: 'codeUsedUp',
   voucher_not_applicable: 'codeNotForThis',
+  nothing_owed: 'nothingOwed',
+  nodes_behind: 'needsUpgrade',
   forbidden: 'forbidden',
 };
 
@@ -201,7 +224,7 @@ const REFUSALS = {
 export function explain({ code, detail, errors }) {
   const left = errors?.[0]?.left;
   if (code === 'sold_out' && left) return filled('onlyLeft', { n: left });
-  const key = REFUSALS[code];
+  const key = code === 'quantity_out_of_range' && /drawer/.test(detail) ? 'drawerShort' : REFUSALS[code];
   return key ? text(key) : filled('refused', { detail: [detail, errors?.[0]?.detail].filter(Boolean).join(' · ') });
 }
 

@@ -34,7 +34,7 @@ export function update(changed) {
  * @param {typeof state.screen} screen
  * @param {Partial<typeof state>} [changed]
  */
-export const show = (screen, changed) => update({ screen, problem: undefined, typed: {}, ...changed });
+export const show = (screen, changed) => update({ screen, problem: undefined, typed: {}, move: undefined, ...changed });
 
 /**
  * Changes `saved` in one write. Returns whether the browser stored it.

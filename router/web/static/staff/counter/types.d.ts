@@ -1,9 +1,17 @@
 /** Types of the counter. Those named after the API have only the fields that the page reads. */
-import type { Money, Session } from '../types.js';
+import type { Money, Problem, Session } from '../types.js';
 import type english from './texts/en.js';
 
 export type TextKey = keyof typeof english;
 export type Method = 'cash' | 'card';
+export type Move = 'put-in' | 'take-out';
+
+export interface Modules {
+  'bookings-screen': typeof import('./bookings-screen.js');
+  'drawer-screen': typeof import('./drawer-screen.js');
+  debt: typeof import('./debt.js');
+  refund: typeof import('./refund.js');
+}
 
 export interface Venue {
   name: string;
@@ -102,13 +110,15 @@ export interface Sold {
   due?: Money;
   discount?: { code: string; amount: Money };
   gift_cards?: { last4: string; amount: Money; returned?: Money }[];
-  counter_payment?: { method: Method; amount: Money; returned?: Money; owed?: Money };
+  counter_payment?: { method: Method | 'split'; amount: Money; card_amount?: Money; returned?: Money; owed?: Money };
+  exchange?: { status: string; due: Money };
   refunds?: { amount: Money }[];
 }
 
 /** An entry of a list of bookings. */
 export interface Listed extends Omit<Sold, 'id'> {
   paid_by?: string;
+  drawer?: string;
   order?: { reference: string; venue: string };
 }
 
@@ -120,6 +130,8 @@ export interface Drawer {
   float: Money;
   sales: Money;
   given_back?: Money;
+  moved?: Money;
+  smallest_coin?: Money;
   expected: Money;
   counted?: Money;
   difference?: Money;
@@ -130,6 +142,7 @@ export interface TaxDocument {
   number: string;
   kind: 'invoice' | 'credit_note';
   taxes: { basis_points: number; exact_basis_points?: number; net: Money; tax: Money }[];
+  payments: { method: string; amount: Money }[];
   seller: Seller;
   notice?: string;
 }
@@ -139,6 +152,18 @@ export interface Purchase extends Sold {
   method?: Method;
   /** The cash that the visitor handed over. */
   tendered?: number;
+  /** With the method `cash`: the part that was paid by card. After the sale it is missing only if it is unknown. */
+  cardPart?: number;
+  /** The drawer that took the cash of a booking that was found. */
+  drawer?: string;
+}
+
+/** A sale whose places are held. */
+export interface Sale extends Purchase {
+  /** The cashier types the part for the card, or, once there is a `cardPart`, waits for the terminal. */
+  isSplitting?: boolean;
+  /** The cashier has taken the money. */
+  isPaid?: boolean;
 }
 
 export interface CartLine {
@@ -161,16 +186,39 @@ export interface Cart {
 export interface Pending {
   kind: string;
   path: string;
-  body: object;
+  body?: object;
   key: string;
   /** The `expires_at` of the session that sent it first. Another session has its own idempotency keys. */
   session?: string;
+}
+
+export interface Handler {
+  /** Default: POST. */
+  method?: string;
+  done(result: never): unknown;
+  refused(problem: Problem, pending: Pending): unknown;
+  /** Runs before a write of an earlier session is sent again. Returns the result if the write has succeeded. */
+  recover?(): Promise<unknown>;
+}
+
+/** An amount that is being settled. */
+export interface Debt {
+  purchase: Purchase;
+  /** What the visitor owes; negative for a refund. */
+  due: number;
+  isExchange?: boolean;
+  method?: Method;
+  tendered?: number;
+  /** What the server has recorded, with the sign of `due`. */
+  recorded?: number;
 }
 
 export interface Refund {
   purchase: Purchase;
   lines: number[];
   isUndo?: boolean;
+  /** For a booking that may owe a part of the refund: its balance before. */
+  balance?: number;
   /** After the refund: the amounts by the way that they go back. */
   returned?: Record<Method | 'owed' | 'giftCard' | 'online', number>;
 }
@@ -178,14 +226,16 @@ export interface Refund {
 /** What outlives the page. */
 export interface Saved {
   cart: Cart;
-  /** The places that are held. `isPaid`: the cashier has taken the money. */
-  sale?: Purchase & { isPaid?: boolean };
+  sale?: Sale;
   pending?: Pending;
   last?: Purchase & { at: number; isPrinted?: boolean };
   refund?: Refund;
-  /** Money that was taken for a sale which then failed. */
-  owed?: { amount: number; method: Method };
+  debt?: Debt;
+  /** Money that was taken for a sale which then failed, besides its `cardPart`. Negative if too little was taken. */
+  owed?: { amount: number; method: Method; cardPart?: number };
   drawer?: string;
+  /** The drawer's `moved` once the pending write has put cash in or taken it out. */
+  movedAfter?: number;
   /** The fields of the drawer's count, as typed. */
   count?: Record<string, string>;
 }
@@ -213,9 +263,10 @@ export interface State {
   cardToday?: Money;
   /** The drawer that was just closed. */
   closed?: Drawer;
+  move?: Move;
   found?: { rows: Listed[]; cursor: string };
   /** The slots by which the bookings of a day can be filtered. */
   visitSlots?: Slot[];
-  opened?: { purchase: Purchase; documents: TaxDocument[]; selected: number[] };
+  opened?: { purchase: Purchase; documents: TaxDocument[]; selected: number[]; balance?: number };
   paper?: unknown;
 }

@@ -32,7 +32,13 @@ const SECTIONS = [
       ['giftCards', 'gift-cards'],
     ],
   ],
-  ['bookings', [['bookings', 'bookings', 'booking']]],
+  [
+    'bookings',
+    [
+      ['bookings', 'bookings', 'booking'],
+      ['owedTitle', 'owed'],
+    ],
+  ],
   [
     'reports',
     [

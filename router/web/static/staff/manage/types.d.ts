@@ -217,6 +217,14 @@ export interface Sale {
   refunds?: { amount: Money; status: string }[];
 }
 
+export interface Owed {
+  kind: string;
+  booking?: string;
+  gift_card?: number;
+  amount: Money;
+  since: string;
+}
+
 export interface Invoice {
   number: string;
   kind: string;

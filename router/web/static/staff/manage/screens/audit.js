@@ -69,6 +69,18 @@ function subject({ operation, about }) {
     const link = html`<a href=${address('gift-cards', { number: card })}>${t('giftCardTitle', { number: card })}</a>`;
     return [link, isolated(voucherChanges(changes))];
   }
+  if (operation === 'move_cash') {
+    const [drawer, minor = '', ...note] = about.split(' ');
+    const moved = `${minor[0]}${money(Math.abs(Number(minor)))}`;
+    return html`${drawer} · <bdi>${moved}</bdi>${note.length > 0 && [' · ', isolated(note.join(' '))]}`;
+  }
+  if (operation === 'settle_owed') {
+    // A refused settlement has no amount. For cash, the way is the drawer's id.
+    const [, reference = '', minor, way = ''] = /^(\S+)(?: (\d+))? (.*)$/.exec(about) ?? [];
+    const how = way === 'card' ? text('paid_card') : word('by', way.replace(' ', '_'));
+    const link = html`<a href=${address('booking', { reference })}><bdi>${reference}</bdi></a>`;
+    return [link, minor && [' · ', isolated(money(Number(minor)))], ' · ', isolated(how)];
+  }
   if (operation === 'change_promo_code') return isolated(voucherChanges(about));
   const [, reference] = /^([A-Z0-9]+-[A-Z0-9]{4}-[A-Z0-9]+)(#\d+| lines .*)?$/.exec(about) ?? [];
   if (reference) return html`<a href=${address('booking', { reference })}><bdi>${about}</bdi></a>`;

@@ -5,7 +5,7 @@ import { read, write } from '../client.js';
 import { documentTable } from '../documents.js';
 import { Form } from '../form.js';
 import { VENUE, museum, productName, venue } from '../museum.js';
-import { Resource, Task, focusSoon, go, query } from '../page.js';
+import { Resource, Task, address, focusSoon, go, query } from '../page.js';
 import { readPage } from '../paging.js';
 import { effect, facts, failure, heading, nothing, panel, show, table, taskButton } from '../parts.js';
 import { amount, count, money, slotTime, t, text, unitName, when, word } from '../words.js';
@@ -135,7 +135,10 @@ export function open({ reference = '' }) {
       ['drawer', booking.drawer],
       ['order', booking.order && isolated(booking.order.reference)],
       ['refunds', refunds(sold)],
-      ['owed', owed && owed.amount > 0 && money(owed)],
+      [
+        'owed',
+        owed && owed.amount > 0 && html`<a href=${address('owed', { booking: booking.reference })}>${money(owed)}</a>`,
+      ],
     ]);
     return html`<div class="split">
       ${panel(word('status', booking.status), [linesTable(booking), about, cancellation(sold)])}

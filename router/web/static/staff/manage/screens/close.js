@@ -3,9 +3,9 @@
  * so. With `dropped` it only cancels, namely the bookings for slots that the catalogue no longer has.
  */
 import { html } from '../../view.js';
-import { pause, send, write } from '../client.js';
+import { pause, read, send, write } from '../client.js';
 import { Form } from '../form.js';
-import { ADMIN, museum, productName, validDay } from '../museum.js';
+import { ADMIN, VENUE, museum, productName, validDay } from '../museum.js';
 import { Resource, Task, address, go, redraw } from '../page.js';
 import { effect, failure, heading, linkButton, nothing, panel, show, table } from '../parts.js';
 import { amount, count, money, slotTime, t, text, when, word } from '../words.js';
@@ -52,6 +52,9 @@ export function open({ day: given, slot, dropped }, life) {
   /** @type {() => Promise<Booked>} */
   const count = async () => (await send('POST', `${ADMIN}/cancellations?dry_run=true`, { body: visits })).booked;
   const booked = new Resource(count);
+  // A cluster that has no list of owed amounts books cash out of its drawer at once.
+  const owed = new Resource(() => read(`${VENUE}/owed?limit=1`));
+  const refundHow = () => text(Object(owed.error).problem?.code === 'nodes_behind' ? 'refundHowOlder' : 'refundHow');
   const form = new Form({ what: 'refund' });
   const task = new Task();
   /**
@@ -107,11 +110,11 @@ export function open({ day: given, slot, dropped }, life) {
         !dropped &&
         !progress &&
         form.radios('what', text('whatHappens'), [
-          ['refund', text('cancelAndRefund'), text('refundHow')],
+          ['refund', text('cancelAndRefund'), refundHow()],
           ['stay', text('letThemCome'), text('onlySalesStop')],
         ])
       }
-      ${dropped && html`<p>${text('refundHow')}</p>`}
+      ${dropped && html`<p>${refundHow()}</p>`}
       ${isRefund && html`<p>${t('mailsGoOut', { n: shown.bookings - shown.unreachable })}</p>`}
       ${
         progress &&
