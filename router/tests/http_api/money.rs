@@ -220,6 +220,18 @@ impl Museums {
         postings.map(|posting| posting["amount"].as_i64().unwrap()).sum()
     }
 
+    /// The ways of payment in the report of today's sales, which must add up to the sales.
+    async fn ways_of_payment(&self, venue: &str) -> Vec<String> {
+        let report = self
+            .get(&format!("/v1/venues/{venue}/reports/sales?from=2026-11-22"))
+            .await;
+        let ways = report["total"]["methods"].as_array().unwrap().iter();
+        let sum: i64 = ways.clone().map(|way| units(&way["amount"])).sum();
+        assert_eq!(sum, units(&report["total"]["amount"]), "{report}");
+        ways.map(|way| format!("{} {}", text(&way["method"]), units(&way["amount"])))
+            .collect()
+    }
+
     /// The museum cancels all visits of the day of [`slot`], and the orders learn of it.
     async fn cancel_day(&self, venue: &str) {
         let path = format!("/v1/admin/venues/{venue}/cancellations");

@@ -40,6 +40,13 @@ const METHODS: [(Account, &str); 6] = [
     (Account::Takings, "unpaid"),
 ];
 
+/// Further ways of payment. Their columns come after all those that released versions have.
+const LATER_METHODS: [(Account, &str); 3] = [
+    (Account::Bank, "transfer"),
+    (Account::Goodwill, "written_off"),
+    (Account::Rounding, "rounding"),
+];
+
 /// Sales by day or hour.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct SalesReport<'a> {
@@ -105,6 +112,7 @@ pub(crate) struct ChannelSales<'a> {
 pub(crate) struct MethodSales<'a> {
     /// `cash`, `card` (at a counter), `online`, `gift_card`, `unpaid` (by bill, or outside of this system), or
     /// `other_venues`: paid at another museum of the order (negative: paid here for another museum), or on its way.
+    /// Owed amounts that were settled count as `transfer` or `written_off`; `rounding` is what cash was rounded down by.
     #[schema(example = "cash")]
     method: &'static str,
     /// The amount.
@@ -120,8 +128,8 @@ impl<'a> Sales<'a> {
             amount: money(sold.amount),
             refunds: money(sold.refunds),
         });
-        let paid = METHODS.map(|(account, method)| (method, takings.paid_to(account)));
-        let paid = paid.into_iter().filter(|(_, amount)| *amount != 0);
+        let paid = paid_by(takings, METHODS).chain(paid_by(takings, LATER_METHODS));
+        let paid = paid.filter(|(_, amount)| *amount != 0);
         let methods = paid.map(|(method, amount)| MethodSales {
             method,
             amount: money(amount),
@@ -185,12 +193,14 @@ async fn report(call: &Call, request: &ReportRequest, by_hour: bool) -> Result<R
     };
     request.answer(&report.as_of, &report, |table| {
         let mut put = |first: [&str; 4], amounts: Vec<(String, String)>| {
+            let (amounts, later) = amounts.split_at(amounts.len() - LATER_METHODS.len());
             let columns: Vec<&str> = first
                 .into_iter()
                 .chain(amounts.iter().map(|(minor, _)| &**minor))
                 .collect();
-            let decimals: Vec<&str> = amounts.iter().map(|(_, decimal)| &**decimal).collect();
-            table.row_with(&columns, &decimals);
+            let decimals = amounts.iter().map(|(_, decimal)| &**decimal);
+            let later = later.iter().flat_map(|(minor, decimal)| [&**minor, &**decimal]);
+            table.row_with(&columns, &decimals.chain(later).collect::<Vec<_>>());
         };
         let names = amounts(&Takings::default()).map(|(name, _)| (name.to_owned(), format!("{name}_decimal")));
         put(["day", "starts_at", "tickets", "currency"], names.collect());
@@ -214,6 +224,15 @@ fn amounts(takings: &Takings) -> impl Iterator<Item = (&'static str, i64)> + use
         let sold = takings.channels.iter().find(|(known, _)| *known == channel);
         (channel_label(channel), sold.map_or(0, |(_, sold)| sold.amount))
     });
-    let methods = METHODS.map(|(account, method)| (method, takings.paid_to(account)));
+    let methods = paid_by(takings, METHODS).chain(paid_by(takings, LATER_METHODS));
     sums.into_iter().chain(channels).chain(methods)
+}
+
+fn paid_by<const N: usize>(
+    takings: &Takings,
+    methods: [(Account, &'static str); N],
+) -> std::array::IntoIter<(&'static str, i64), N> {
+    methods
+        .map(|(account, method)| (method, takings.paid_to(account)))
+        .into_iter()
 }

@@ -106,6 +106,10 @@ async fn sale_on_account_is_paid_in_parts_or_written_off() {
         (0, vec![])
     );
     assert_eq!(museums.balance("harbour", "bank").await, 13_000);
+    assert_eq!(
+        museums.ways_of_payment("harbour").await,
+        ["transfer 13000", "written_off -400"]
+    );
 }
 
 #[tokio::test]

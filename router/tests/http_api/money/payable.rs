@@ -115,6 +115,7 @@ async fn cash_in_francs_is_rounded_to_five_centimes() {
         (1_060, 1_060)
     );
     assert_eq!(museums.balance("lake", "rounding").await, 2);
+    assert_eq!(museums.ways_of_payment("lake").await, ["cash 1060", "rounding 2"]);
     museums.step(COUNTER, &order, "cancel", Value::Null).await.ok();
     assert_eq!(
         (
