@@ -60,6 +60,8 @@ const RULES: &[Rule] = &[
             "router/payments/src/stripe",
             // Webhooks and the messages for brokers.
             "router/relay/src/payload.rs",
+            // Servers for OAuth tokens answer in JSON.
+            "router/relay/src/sinks/mail/oauth.rs",
             "deploy/backup/src/manifest.rs",
             "deploy/cli/",
             "deploy/demo/",
@@ -203,7 +205,8 @@ const RULES: &[Rule] = &[
     Rule {
         word: "f64",
         within: BOOKING,
-        allowed: &[],
+        // A catalogue file has a tax rate such as 887.5, which the import turns into an integer.
+        allowed: &["node/booking/src/catalogue/description/basis_points.rs"],
         reason: "money and counts are integers",
     },
     Rule {

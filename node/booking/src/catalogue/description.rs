@@ -174,7 +174,7 @@ pub struct VenueDescription {
     /// ISO 4217 code, for example `EUR`.
     pub currency: String,
     /// Tax rate in hundredths of a percent, with at most two decimals: 887.5 is 8.875 %. Prices include the tax.
-    #[schema(value_type = f64)]
+    #[schema(inline)]
     pub tax_basis_points: BasisPoints,
     /// Maximum number of people in the building at once, over all products.
     pub building_capacity: i64,
@@ -240,7 +240,7 @@ pub struct GoodDescription {
     #[serde(default)]
     pub suggested: Vec<i64>,
     /// Tax rate in hundredths of a percent. Default: the venue's for an item, 0 for a donation. A gift card has none.
-    #[schema(value_type = Option<f64>)]
+    #[schema(inline)]
     pub tax_basis_points: Option<BasisPoints>,
     /// Maximum quantity in one booking. Default: 20.
     pub max_quantity: Option<i64>,
@@ -312,7 +312,7 @@ pub struct ProductDescription {
     /// The ticket types.
     pub units: Vec<UnitDescription>,
     /// Tax rate in hundredths of a percent. Default: the venue's.
-    #[schema(value_type = Option<f64>)]
+    #[schema(inline)]
     pub tax_basis_points: Option<BasisPoints>,
     /// Price rules, at most 50. All that match a slot add up.
     #[serde(default)]

@@ -41,22 +41,17 @@ pub const fn rounded(rate: u32) -> u32 {
     if is_fine(rate) { (rate - FINE + 50) / 100 } else { rate }
 }
 
-/// The basis points of a fine rate, such as 887.5; `None` if they are whole.
-#[must_use]
-pub fn exact(rate: u32) -> Option<f64> {
-    is_fine(rate).then(|| f64::from(rate - FINE) / 100.0)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::catalogue::BasisPoints;
     use crate::money::contained_tax;
 
     #[test]
     fn a_fine_rate_keeps_its_digits_and_a_whole_one_its_number() {
         assert_eq!([0, 60_000, WHOLE].map(from_millionths), [0, 600, 10_000]);
         let new_york = from_millionths(88_750);
-        assert_eq!((rounded(new_york), exact(new_york)), (888, Some(887.5)));
+        assert_eq!((rounded(new_york), BasisPoints::exact(new_york)), (888, Some(887.5)));
         assert_eq!(contained_tax(108_875, new_york), 8_875);
         assert_eq!(contained_tax(108_875, 888), 8_880);
         assert!((0..=WHOLE).all(|rate| millionths(from_millionths(rate)) == u64::from(rate)));

@@ -5,9 +5,9 @@
 //! here.
 
 use rotunda_booking::catalogue::{
-    Artwork, Billing, BundleDefinition, BundleUnitDefinition, Checkout, EVERY_DAY, GoodDefinition, GoodKind, Links,
-    Opening, PriceRule, Pricing, ProductDefinition, ProductKind, Seller, Storefront, Texts, Theme, Translation,
-    UnitDefinition, VenueDefinition, tax_rate,
+    Artwork, BasisPoints, Billing, BundleDefinition, BundleUnitDefinition, Checkout, EVERY_DAY, GoodDefinition,
+    GoodKind, Links, Opening, PriceRule, Pricing, ProductDefinition, ProductKind, Seller, Storefront, Texts, Theme,
+    Translation, UnitDefinition, VenueDefinition,
 };
 use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
@@ -299,7 +299,7 @@ fn seller(seller: &Seller) -> Value {
 }
 
 fn rate(stored: u32) -> Value {
-    tax_rate::exact(stored).map_or(stored.into(), Value::from)
+    BasisPoints::exact(stored).map_or(stored.into(), Value::from)
 }
 
 fn theme(theme: &Theme) -> Value {

@@ -3,7 +3,7 @@
 use http::HeaderMap;
 use http::header::ACCEPT_LANGUAGE;
 use jiff::civil::Date;
-use rotunda_booking::catalogue::{self, Billing, ProductDefinition, VenueDefinition, tax_rate};
+use rotunda_booking::catalogue::{self, BasisPoints, Billing, ProductDefinition, VenueDefinition, tax_rate};
 use rotunda_booking::invoices::{self, DocumentKind, DocumentLine, DocumentPage, LineKind};
 use rotunda_booking::ledger::Account;
 use rotunda_booking::time::Timestamp;
@@ -295,7 +295,7 @@ impl<'a> Document<'a> {
         let lines = document.lines.iter().map(line).collect();
         let tax = |sum: invoices::TaxSum| Tax {
             basis_points: tax_rate::rounded(sum.basis_points),
-            exact_basis_points: tax_rate::exact(sum.basis_points),
+            exact_basis_points: BasisPoints::exact(sum.basis_points),
             net: money(sum.net),
             tax: money(sum.tax),
         };

@@ -1,12 +1,37 @@
 //! A tax rate as people write it: basis points, which may have a fraction.
+//!
+//! JSON and YAML deliver a fraction as a floating-point number. It ends here: replicas compute only with integers.
 
 use std::fmt;
 
 use serde::de::{Deserialize, Deserializer, Error, Unexpected, Visitor};
 
-/// Hundredths of a percent, not validated yet.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+use crate::catalogue::bounds::MAX_TAX_BASIS_POINTS;
+use crate::catalogue::tax_rate;
+
+/// Hundredths of a percent, with at most two decimals.
+#[derive(Clone, Copy, Debug, Default, PartialEq, utoipa::ToSchema)]
 pub struct BasisPoints(pub f64);
+
+impl BasisPoints {
+    /// The basis points of a stored rate, such as 887.5; `None` if they are whole.
+    #[must_use]
+    pub fn exact(rate: u32) -> Option<f64> {
+        tax_rate::is_fine(rate).then(|| tax_rate::millionths(rate) as f64 / 100.0)
+    }
+
+    /// The stored form, or what is wrong with the number.
+    pub(crate) fn stored(self) -> Result<u32, String> {
+        let (rate, millionths) = (self.0, (self.0 * 100.0).round());
+        if !(0.0..=MAX_TAX_BASIS_POINTS as f64).contains(&rate) {
+            Err(format!("{rate} is out of bounds; use 0 to {MAX_TAX_BASIS_POINTS}"))
+        } else if millionths / 100.0 != rate {
+            Err(format!("{rate} has too many decimals; use at most two"))
+        } else {
+            Ok(tax_rate::from_millionths(millionths as u32))
+        }
+    }
+}
 
 /// Reading refuses NaN.
 impl Eq for BasisPoints {}

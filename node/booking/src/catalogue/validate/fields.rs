@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::Problem;
-use crate::catalogue::bounds::{GRID_MINUTES, MAX_NAME, MAX_PRICE, MAX_TAX_BASIS_POINTS};
-use crate::catalogue::{BasisPoints, NetworkDefinition, tax_rate};
+use crate::catalogue::bounds::{GRID_MINUTES, MAX_NAME, MAX_PRICE};
+use crate::catalogue::{BasisPoints, NetworkDefinition};
 use crate::ids::{MAX_SLUG, is_slug};
 use crate::time::{ServiceDay, TimeError};
 
@@ -50,14 +50,11 @@ impl Report {
     }
 
     /// Checks a tax rate, and returns its stored form.
-    pub(super) fn tax_rate(&mut self, at: impl Into<String>, BasisPoints(rate): BasisPoints) -> u32 {
-        let millionths = (rate * 100.0).round();
-        if !(0.0..=MAX_TAX_BASIS_POINTS as f64).contains(&rate) {
-            self.add(at, format!("{rate} is out of bounds; use 0 to {MAX_TAX_BASIS_POINTS}"));
-        } else if millionths / 100.0 != rate {
-            self.add(at, format!("{rate} has too many decimals; use at most two"));
-        }
-        tax_rate::from_millionths((millionths as u32).min(tax_rate::WHOLE))
+    pub(super) fn tax_rate(&mut self, at: impl Into<String>, rate: BasisPoints) -> u32 {
+        rate.stored().unwrap_or_else(|detail| {
+            self.add(at, detail);
+            0
+        })
     }
 
     /// Checks that an amount of money is at least `min` minor units, and within the bound for prices.
