@@ -72,7 +72,7 @@ test('a sale is paid by card and in cash, counts once, and each part goes back i
   await counter.see('Card 20.00 · Cash 8.00 · Change 2.00');
   assert.deepEqual([await inDrawer('split'), (await ledgerOf('split')).balances.card], [10_800, 2000]);
 
-  // A later sale leaves only the invoice to say how the first one was paid.
+  // After a later sale, only the server knows how the first one was paid.
   await counter.tap('Adult', 'Senior', 'Gift card or code', 'Cash');
   await payPartByCard(counter, '12');
   const order = await counter.sell('Paid');
@@ -81,9 +81,7 @@ test('a sale is paid by card and in cash, counts once, and each part goes back i
   assert.match(await counter.sell('Print again'), /Card 20\.00\nCash 8\.00\n/);
   await counter.tap('Refund the ticked');
   await loseAndReload(counter, '/cancel', 'Refund 28.00');
-  await counter.see(/Give back\s*8\.00\s*Still owed[^]*20\.00/);
-  await counter.tap('Pay out what is owed', 'Card');
-  await counter.see(/Refund this on the card terminal\s*20\.00/);
+  await counter.see(/Give back\s*8\.00\s*Refund this on the card terminal\s*20\.00/);
   await counter.tap('Done');
 
   await counter.find(referenceOn(order));
@@ -99,14 +97,18 @@ test('a sale is paid by card and in cash, counts once, and each part goes back i
   assert.deepEqual([await inDrawer('split'), balances.card, await owedAt('split')], [10_000, 0, []]);
 });
 
-test('without an invoice, the server says which part of a booking was cash', async (t) => {
+test('a sale in two parts stays owed if its drawer is closed, and the screen says how it was paid', async (t) => {
   const counter = await openWithDrawer(t, 'plain');
   const { id: slot } = await slotAt('plain', 'general', '14:00');
-  const payment = { method: 'cash', drawer: 'counter-1', card_amount: 900 };
+  const payment = { method: 'cash', drawer: 'other', card_amount: 900 };
+  await api.post('/v1/venues/plain/drawers/other/open', { float: euros(0) });
   const { reference } = await api.book({ venue: 'plain', slot, channel: 'counter', payment });
+  await api.post('/v1/venues/plain/drawers/other/close', { counted: euros(500) });
   await counter.find(reference);
   await counter.tap('Refund the ticked', 'Refund 14.00');
-  await counter.see(/Give back\s*5\.00\s*Still owed[^]*9\.00/);
+  await counter.see(/Refunded\s*Still owed[^]*14\.00/);
+  await counter.tap('Pay out what is owed');
+  await counter.see('Payment: Card + Cash');
   assert.equal(await inDrawer('plain'), 10_000);
 });
 

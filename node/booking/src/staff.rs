@@ -348,4 +348,12 @@ pub enum PaidBy {
     /// The booking is free, is paid by a bill, or was paid outside of this system.
     #[wire(3)]
     Nothing,
+    /// Partly in cash, and partly at a counter's card terminal (from version 4 of the rules on).
+    #[wire(4)]
+    Split {
+        /// The drawer that received the cash.
+        drawer: String,
+        /// The part of the booking's total that a refund would not pay in cash.
+        card: i64,
+    },
 }

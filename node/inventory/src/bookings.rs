@@ -41,6 +41,7 @@ pub(crate) use self::rebook::NewPlaces;
 pub(crate) use self::rows::sale::Good;
 pub(crate) use self::rows::{Booking, Line, Record, RecordId, StoredReply};
 pub(crate) use self::settle::Counter;
+pub(crate) use self::settle::OtherParts;
 use crate::machine::{CommandError, Transaction};
 use crate::orders;
 

@@ -99,6 +99,8 @@ pub(crate) enum Table {
     PromoCode = 0x53,
     /// What orders have taken from gift cards and promo codes, by voucher and order.
     Debit = 0x54,
+    /// Parts of a sale that a card has paid beside cash, or that were written off, by booking.
+    OtherParts = 0x59,
     /// What credit notes have left of invoices that round their tax once for each rate, by booking.
     TaxBalances = 0x5a,
     /// How often the recipient of documents was changed, by booking.

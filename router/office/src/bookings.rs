@@ -87,11 +87,14 @@ pub(crate) struct VenueBooking<'a> {
     /// Number of people in the lines that were not cancelled individually.
     #[serde(skip_serializing_if = "Option::is_none")]
     people: Option<u64>,
-    /// How a confirmed booking was paid: `cash`, `card` (at a counter), `order` (with its order), or `unpaid` (free, by
-    /// bill, or outside of this system).
+    /// How a confirmed booking was paid: `cash`, `card` (at a counter), `split` (both), `order` (with its order), or
+    /// `unpaid` (free, by bill, or outside of this system).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "cash")]
     paid_by: Option<&'static str>,
+    /// With `split`: the part of `total` that a refund would not pay in cash.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    card_amount: Option<Money<'a>>,
     /// The drawer that received the cash.
     #[serde(skip_serializing_if = "Option::is_none")]
     drawer: Option<&'a str>,
@@ -124,6 +127,7 @@ impl<'a> VenueBooking<'a> {
             confirmed_at: None,
             people: None,
             paid_by: None,
+            card_amount: None,
             drawer: None,
             order: None,
         }
@@ -131,10 +135,15 @@ impl<'a> VenueBooking<'a> {
 
     fn with_details(found: &'a FoundBooking, map: &ShardMap) -> Self {
         let view = &found.booking;
+        let mut card_amount = None;
         let (paid_by, drawer) = match &found.paid_by {
             None => (None, None),
             Some(PaidBy::Cash(drawer)) => (Some("cash"), drawer.as_deref()),
             Some(PaidBy::Card) => (Some("card"), None),
+            Some(PaidBy::Split { drawer, card }) => {
+                card_amount = Some(Money::new(*card, &view.currency));
+                (Some("split"), Some(drawer.as_str()))
+            }
             Some(PaidBy::Order) => (Some("order"), None),
             Some(PaidBy::Nothing) => (Some("unpaid"), None),
         };
@@ -147,6 +156,7 @@ impl<'a> VenueBooking<'a> {
             confirmed_at: view.confirmed_at.map(|at| at.to_rfc3339(view.offset_minutes)),
             people: Some(found.people),
             paid_by,
+            card_amount,
             drawer,
             order,
             ..Self::new(view)

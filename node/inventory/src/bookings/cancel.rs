@@ -11,7 +11,7 @@ use rotunda_booking::time::Timestamp;
 use super::expire::expire_hold;
 use super::line_visit::slot_of;
 use super::rows::{Booking, Line, RecordId};
-use super::settle::{Counter, settle};
+use super::settle::{Counter, account_for_rest, settle, take_back_write_off};
 use super::tickets::{must_not_be_admitted, void_tickets};
 use super::{find_booking, must_be_held, store_booking};
 use crate::catalogue::Catalogue;
@@ -212,7 +212,12 @@ pub(crate) fn cancel_lines(
     } else if settled.amount == due {
         (settled.account, Settlement::NOTHING)
     } else {
-        (Account::Takings, settled)
+        let rest = settled.amount - due;
+        let account = account_for_rest(transaction, id, booking, rest, counter)?;
+        if account == Account::Takings {
+            take_back_write_off(transaction, id, booking, rest)?;
+        }
+        (account, settled)
     };
     let posted = BookingPosting {
         reason,

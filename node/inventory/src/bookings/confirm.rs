@@ -8,6 +8,7 @@ use rotunda_booking::outcome::{BookingStatus, LineProblem, Outcome, Refusal, Ref
 
 use super::line_visit::{is_dropped, slot_of};
 use super::rows::{Booking, Cash, RecordId};
+use super::settle::OtherParts;
 use super::{find_booking, must_be_held, store_booking};
 use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
 use crate::machine::{CommandError, PlaceMove, Transaction};
@@ -68,6 +69,9 @@ fn take_payment(
     if transaction.rules >= Rules::V2 {
         let drawer = drawer.to_owned();
         booking.cash = Some(Box::new(Cash { drawer, amount }));
+    }
+    if card > 0 {
+        transaction.row_mut::<OtherParts>(id)?.get_or_insert_default().by_card = card;
     }
     let by_card = Settlement {
         account: Account::Card,

@@ -17,7 +17,7 @@ use super::hold::{self, Selection};
 use super::kept_prices::KeptPrices;
 use super::line_visit::slot_of;
 use super::rows::{Booking, Line, Lines, PastIssue, RecordId};
-use super::settle::{Counter, settle};
+use super::settle::{Counter, settle, take_back_write_off};
 use super::tickets::{must_not_be_admitted, void_tickets};
 use super::{find_booking, moved, views};
 use crate::catalogue::Catalogue;
@@ -67,6 +67,7 @@ pub(crate) fn rebook(
         Counter { payment, has_staff },
     )?;
 
+    take_back_write_off(transaction, id, &booking, settled.amount - difference)?;
     let money = (Account::Takings, settled);
     places.replace_lines(transaction, &catalogue, id, &mut booking, nonce, money)?;
     let view = views::booking(&catalogue.row, id, &booking);

@@ -3,14 +3,39 @@
 //! Cash moves into or out of a drawer in the same entry, so a drawer's expected cash is always what it contains. If the
 //! command names no way, a booking that was paid in cash is settled with the same drawer, provided that staff are there
 //! to hand the money out (from version 4 of the rules on) and the drawer can. Otherwise the amount stays owed
-//! ([`Account::Takings`]), as does any part of a refund that exceeds the cash paid.
+//! ([`Account::Takings`]), as does any part of a refund that exceeds the cash paid, unless it is one of the
+//! [`OtherParts`].
 
+use rotunda_booking::codec::wire::Wire;
 use rotunda_booking::command::{Payment, Rules};
+use rotunda_booking::ledger::{Account, Reason};
 
 use super::rows::{Booking, Cash, RecordId};
-use crate::drawers;
-use crate::ledger::Settlement;
+use crate::keys::{Key, Table};
+use crate::ledger::{self, Settlement, Transfer};
 use crate::machine::{CommandError, Transaction};
+use crate::rows::RowsError;
+use crate::values::Row;
+use crate::{drawers, owed};
+
+/// What a refund must know beyond the booking's own row, whose layout is frozen. Few bookings have this row.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
+pub(crate) struct OtherParts {
+    /// What a card has paid beside cash.
+    pub(crate) by_card: i64,
+    /// What has gone back to that card.
+    back_to_card: i64,
+    /// What the buyer has not paid and the venue has written off, less what refunds have taken back.
+    pub(crate) written_off: i64,
+}
+
+impl Row for OtherParts {
+    type Id = RecordId;
+
+    fn key(id: RecordId) -> Key {
+        Key::numbered(Table::OtherParts, id.venue, id.seq)
+    }
+}
 
 /// The counter at which an amount is settled.
 #[derive(Clone, Copy)]
@@ -62,4 +87,55 @@ pub(super) fn settle(
         }));
     }
     Ok(Settlement { account, amount })
+}
+
+/// The account that pays the part of a cancellation's `refund` that [`settle`] has left: the card terminal if a card
+/// has paid that much and the cash has gone back. Otherwise it stays owed.
+pub(super) fn account_for_rest(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    booking: &Booking,
+    refund: i64,
+    counter: Counter<'_>,
+) -> Result<Account, RowsError> {
+    let has_no_cash_left = booking.cash.as_ref().is_some_and(|cash| cash.amount == 0);
+    if counter.has_staff
+        && has_no_cash_left
+        && let Some(mut parts) = transaction.row::<OtherParts>(id)?.copied()
+        && (1..=parts.by_card - parts.back_to_card).contains(&refund)
+    {
+        parts.back_to_card += refund;
+        *transaction.row_mut::<OtherParts>(id)? = Some(parts);
+        return Ok(Account::Card);
+    }
+    Ok(Account::Takings)
+}
+
+/// Makes the buyer owe a written-off amount again, as far as `refund` offsets it. So nobody gets back what they never
+/// paid.
+pub(super) fn take_back_write_off(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    booking: &Booking,
+    refund: i64,
+) -> Result<(), CommandError> {
+    if refund > 0
+        && let Some(mut parts) = transaction.row::<OtherParts>(id)?.copied()
+        && parts.written_off > 0
+    {
+        let amount = refund.min(parts.written_off);
+        parts.written_off -= amount;
+        *transaction.row_mut::<OtherParts>(id)? = Some(parts);
+        let taken_back = Transfer {
+            reason: Reason::Refund,
+            booking: id.seq,
+            channel: booking.channel,
+            to: Account::Takings,
+            from: Account::Goodwill,
+            amount,
+        };
+        ledger::post_transfer(transaction, id.venue, taken_back)?;
+        owed::add_to_balance(transaction, id, amount)?;
+    }
+    Ok(())
 }

@@ -82,6 +82,11 @@ pub(crate) fn move_cash(
             format!("the drawer should have {expected} minor units, so it cannot move so much; correct the amount");
         return Err(Refusal::new(RefusalCode::QuantityOutOfRange, detail).into());
     }
+    let coin = transaction.known_catalogue(venue)?.payable(transaction.rules).coin;
+    if amount % coin != 0 {
+        let detail = format!("the smallest coin is worth {coin} minor units; move a multiple of that");
+        return Err(Refusal::new(RefusalCode::InvalidAmount, detail).into());
+    }
     row.moved += amount;
     let moved = Transfer {
         reason: Reason::CashMoved,

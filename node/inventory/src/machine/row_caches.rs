@@ -15,7 +15,7 @@ use super::cache::Cache;
 use super::hash::StateHash;
 use super::transaction::Transaction;
 use crate::admission::{DeviceScan, Footfall, FootfallId, ProductFootfall, ScanHistory, VoidTickets};
-use crate::bookings::OldestMoved;
+use crate::bookings::{OldestMoved, OtherParts};
 use crate::drawers::Drawer;
 use crate::invoices::{BookingDocuments, DocumentCounters, RecipientHistory, RecipientRow, TaxBalances};
 use crate::keys::{self, Key, Table};
@@ -51,6 +51,7 @@ pub(crate) struct RowCaches {
     sums_starts: Cache<SumsStart>,
     oldest_moved: Cache<OldestMoved>,
     drawers: Cache<Drawer>,
+    other_parts: Cache<OtherParts>,
     owed: Cache<Owed>,
     owed_lines_read: Cache<LinesRead>,
     orders: Cache<OrderRecord>,
@@ -116,6 +117,7 @@ cached_rows! {
     SumsStart sums_starts KEPT;
     OldestMoved oldest_moved KEPT;
     Drawer drawers KEPT;
+    OtherParts other_parts KEPT;
     Owed owed KEPT;
     LinesRead owed_lines_read KEPT;
     OrderRecord orders KEPT;

@@ -14,7 +14,7 @@ use rotunda_booking::owed::{Owed, OwedCommand, OwedKind, OwedOutcome, SettledBy}
 use rotunda_booking::time::Timestamp;
 
 use super::rows::{LinesRead, OwedId};
-use crate::bookings::{Record, RecordId};
+use crate::bookings::{OtherParts, Record, RecordId};
 use crate::keys::{self, Key};
 use crate::ledger::{self, JournalEntry, Transfer};
 use crate::machine::{CommandError, Transaction};
@@ -63,7 +63,7 @@ fn update(transaction: &mut Transaction<'_>, venue: VenueNo) -> Result<OwedOutco
         let id = RecordId { venue, seq };
         let balance = match transaction.row::<OrderRecord>(id)? {
             Some(order) => -order.owed(),
-            // `settle` has entered its own line.
+            // Such a line was entered when it was posted.
             None if matches!(reason, Reason::Payment | Reason::Refund) => continue,
             None => balance(transaction, id)?.saturating_add(amount),
         };
@@ -131,6 +131,12 @@ fn settle(
         };
         ledger::post_transfer(transaction, id.venue, moved)?;
     }
+    if *by == SettledBy::WrittenOff && kind == OwedKind::Unpaid {
+        transaction
+            .row_mut::<OtherParts>(id)?
+            .get_or_insert_default()
+            .written_off += amount;
+    }
     match of_order {
         Some(_) => orders::settle_owed(transaction, id, *by != SettledBy::WrittenOff)?,
         None => set_balance(transaction, id, balance - received, transaction.now)?,
@@ -143,6 +149,12 @@ fn balance(transaction: &mut Transaction<'_>, id: RecordId) -> Result<i64, RowsE
     let [refund, unpaid] = OwedId::of_booking(id.venue, id.seq);
     let mut amount = |id| Ok::<_, RowsError>(transaction.row::<Owed>(id)?.map_or(0, |owed| owed.amount));
     Ok(amount(unpaid)? - amount(refund)?)
+}
+
+/// Enters a payment or refund that is posted in this entry.
+pub(crate) fn add_to_balance(transaction: &mut Transaction<'_>, id: RecordId, amount: i64) -> Result<(), RowsError> {
+    let balance = balance(transaction, id)?.saturating_add(amount);
+    set_balance(transaction, id, balance, transaction.now)
 }
 
 /// Sets the balance of a booking or order, which has changed at the time `at`.

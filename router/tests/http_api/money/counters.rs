@@ -189,7 +189,7 @@ async fn sale_is_paid_partly_in_cash_and_partly_by_card() {
     let museums = Museums::new().await;
     let split = |card: i64| json!({ "payment": { "method": "cash", "drawer": "a", "card_amount": card } });
     let sale = json!({ "venue": "harbour", "channel": "counter", "lines": [line("adult", 2)] });
-    let mut sold = Value::Null;
+    let mut sales = Vec::new();
     for route in ["/v1/bookings", "/v1/orders"] {
         let held = museums.post(COUNTER, route, sale.clone()).await.ok();
         for wrong in [0, -1, 2_800, i64::MIN] {
@@ -198,12 +198,19 @@ async fn sale_is_paid_partly_in_cash_and_partly_by_card() {
                 .await
                 .refused("invalid_amount");
         }
-        sold = museums.step(COUNTER, &held, "confirm", split(2_000)).await.ok();
+        sales.push(museums.step(COUNTER, &held, "confirm", split(2_000)).await.ok());
         museums
             .step(COUNTER, &held, "cancel", split(2_000))
             .await
             .refused("invalid_body");
     }
+    let (booking, sold) = (&sales[0], &sales[1]);
+    let found = format!("/v1/venues/harbour/bookings?text={}", text(&booking["reference"]));
+    let found = &museums.get(&found).await["data"][0];
+    assert_eq!(
+        (text(&found["paid_by"]), units(&found["card_amount"])),
+        ("split", 2_000)
+    );
     assert_eq!(sold["counter_payment"]["method"], "split");
     assert_eq!(sold["counter_payment"]["card_amount"], eur(2_000));
     assert_eq!(
@@ -215,13 +222,14 @@ async fn sale_is_paid_partly_in_cash_and_partly_by_card() {
     );
     assert_eq!(museums.till("harbour").await, ["invoice card 2000 cash 800"; 2]);
     // Each part goes back the way it came.
-    museums.step(COUNTER, &sold, "cancel", Value::Null).await.ok();
+    for (sale, left) in [(sold, (800, 2_000)), (booking, (0, 0))] {
+        museums.step(COUNTER, sale, "cancel", Value::Null).await.ok();
+        let cash = museums.in_drawer("harbour").await;
+        assert_eq!((cash, museums.balance("harbour", "card").await), left);
+    }
     assert_eq!(
-        (
-            museums.in_drawer("harbour").await,
-            museums.balance("harbour", "card").await
-        ),
-        (800, 2_000)
+        museums.till("harbour").await[2..],
+        ["credit_note card -2000 cash -800"; 2]
     );
 }
 

@@ -113,6 +113,34 @@ async fn sale_on_account_is_paid_in_parts_or_written_off() {
 }
 
 #[tokio::test]
+async fn amount_that_was_written_off_is_not_refunded() {
+    let museums = Museums::new().await;
+    let school = museums.sell("/v1/bookings", 10, on_account()).await;
+    museums
+        .settle(ADMIN, &school, json!({ "method": "transfer", "amount": eur(10_000) }))
+        .await
+        .ok();
+    museums
+        .settle(ADMIN, &school, json!({ "method": "written_off" }))
+        .await
+        .ok();
+    museums
+        .step(COUNTER, &school, "rebook", json!({ "lines": [line("adult", 9)] }))
+        .await
+        .ok();
+    assert_eq!(
+        (museums.balance("harbour", "goodwill").await, museums.owed().await),
+        (2_600, vec![])
+    );
+    museums.step(COUNTER, &school, "cancel", Value::Null).await.ok();
+    assert_eq!(museums.owed().await, ["refund 10000"]);
+    assert_eq!(
+        museums.ways_of_payment("harbour").await,
+        ["unpaid -10000", "transfer 10000"]
+    );
+}
+
+#[tokio::test]
 async fn amounts_from_before_the_upgrade_are_listed() {
     let museums = Museums::of_version(ORDERS).await;
     museums.sell("/v1/bookings", 3, on_account()).await;

@@ -116,6 +116,11 @@ async fn cash_in_francs_is_rounded_to_five_centimes() {
     );
     assert_eq!(museums.balance("lake", "rounding").await, 2);
     assert_eq!(museums.ways_of_payment("lake").await, ["cash 1060", "rounding 2"]);
+    let odd = json!({ "amount": { "amount": 2_002, "currency": "CHF" } });
+    museums
+        .post(COUNTER, "/v1/venues/lake/drawers/a/take-out", odd)
+        .await
+        .refused("invalid_amount");
     museums.step(COUNTER, &order, "cancel", Value::Null).await.ok();
     assert_eq!(
         (

@@ -12,7 +12,9 @@ use rotunda_booking::time::{DAY, Timestamp};
 
 use super::{Venue, newest_first};
 use crate::admission;
-use crate::bookings::{Booking, Record, first_held_since, first_with_visits, matches_visits, slot_of, views};
+use crate::bookings::{
+    Booking, OtherParts, Record, first_held_since, first_with_visits, matches_visits, slot_of, views,
+};
 use crate::keys::Key;
 use crate::ledger::{JournalEntry, first_line_since, last_line};
 use crate::machine::Counters;
@@ -118,7 +120,16 @@ fn found(venue: &Venue<'_>, seq: u64, booking: &Booking) -> Result<FoundBooking,
     let paid_by = match (booking.confirmed_at, &booking.order, &booking.cash) {
         (None, ..) => None,
         (_, Some(_), _) => Some(PaidBy::Order),
-        (_, _, Some(cash)) if !cash.drawer.is_empty() => Some(PaidBy::Cash(Some(cash.drawer.clone()))),
+        (_, _, Some(cash)) if !cash.drawer.is_empty() => {
+            let drawer = cash.drawer.clone();
+            Some(match read_row::<OtherParts>(venue.rows, id)? {
+                Some(parts) if parts.by_card > 0 => {
+                    let card = (view.total - cash.amount).max(0);
+                    PaidBy::Split { drawer, card }
+                }
+                _ => PaidBy::Cash(Some(drawer)),
+            })
+        }
         (Some(at), ..) => paid_by_journal(venue, seq, at)?,
     };
     Ok(FoundBooking {

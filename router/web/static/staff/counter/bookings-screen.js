@@ -68,7 +68,7 @@ async function showDay(day) {
 }
 
 /** @param {Listed} row */
-async function open({ reference, order, paid_by: paidBy, drawer }) {
+async function open({ reference, order, paid_by: paidBy, card_amount: byCard }) {
   const path = order ? `orders/${order.reference}?venue=${order.venue}` : `bookings/${reference}?venue=${venueId}`;
   /** @type {Sold} */
   const sold = await get(`/v1/${path}`);
@@ -81,14 +81,12 @@ async function open({ reference, order, paid_by: paidBy, drawer }) {
     isHome ? balanceOf(sold).catch(() => null) : undefined,
   ]);
   if (balance || sold.exchange) await loadModule('debt');
-  const byCard = method === 'cash' ? documents[0]?.payments.filter((part) => part.method === 'card') : [];
-  const cardPart = saved.last?.id === sold.id ? saved.last.cardPart : byCard && (byCard[0]?.amount.amount ?? 0);
   const selected = remainingOf(sold).map(({ line }) => line);
   if (state.screen !== 'bookings') return;
   update({
     screen: 'booking',
     problem: balance === null ? text('owedUnknown') : undefined,
-    opened: { purchase: { ...sold, method, cardPart, drawer }, documents, selected, balance: balance ?? undefined },
+    opened: { purchase: { ...sold, method, isSplit: way === 'split', cardPart: byCard?.amount }, documents, selected, balance: balance ?? undefined },
   });
 }
 

@@ -143,14 +143,17 @@ const printDebt = ({ purchase, method = 'card', recorded = 0 }) =>
 
 /** @param {Debt} debt */
 function waysScreen(debt) {
-  const choose = (/** @type {Method} */ method) => {
-    if (method === 'cash' && !openDrawer()) update({ problem: text('openDrawerFirst') });
-    else if (debt.due < 0) record(debt, method);
-    else showDebt({ ...debt, method });
+  const choose = (/** @type {Method} */ way) => {
+    if (way === 'cash' && !openDrawer()) update({ problem: text('openDrawerFirst') });
+    else if (debt.due < 0) record(debt, way);
+    else showDebt({ ...debt, method: way });
   };
+  const { method, isSplit } = debt.purchase;
+  const paidBy = isSplit ? `${text('card')} + ${text('cash')}` : method && text(method);
   return html`<div class="work">
     ${heading(text(titleOf(debt)))}
     <div class="result">${bigAmount(Math.abs(debt.due))}</div>
+    ${debt.due < 0 && paidBy && html`<p class="parts">${text('payment')}: ${paidBy}</p>`}
     ${debt.due < 0 && html`<ul class="steps"><li>${icon('warning')}<span>${text('handOutAfter')}</span></li></ul>`}
     <div class="pay">
       <button onClick=${() => choose('cash')}>${text('cash')}</button>

@@ -27,17 +27,15 @@ const refundedItems = ({ purchase, lines }) => itemsOf(purchase).filter(({ line 
 const isSplit = ({ cardPart, counter_payment: payment }) => Boolean(cardPart || payment?.card_amount);
 
 /**
- * A request with `payment` refunds everything in that way. Without it, the cash leaves the drawer that took it; an order
- * refunds the rest by card, and a booking owes it.
+ * A request with `payment` refunds everything in that way. Without it, the cash leaves the drawer that took it, and the
+ * rest goes back to the card.
  * @param {Refund} refund
  */
 async function sendRefund(refund) {
   const { purchase, lines } = refund;
   const method = sumOf(refundedItems(refund)) > 0 ? purchase.method : undefined;
   if (method === 'cash' && !openDrawer()) return update({ problem: text('openDrawerFirst') });
-  // Only its invoice says whether a booking was split. With this device's drawer, the server can decide instead.
-  const mayBeSplit = purchase.cardPart === undefined && purchase.drawer === saved.drawer;
-  const mayStayOwed = method === 'cash' ? isSplit(purchase) || mayBeSplit : !purchase.method;
+  const mayStayOwed = !purchase.method || isSplit(purchase);
   const balance = mayStayOwed && !purchase.legs ? await balanceOf(purchase) : undefined;
   if (saved.refund !== refund) return;
   const payment = method && balance === undefined && !isSplit(purchase) ? paymentBy(method) : undefined;
@@ -61,11 +59,13 @@ async function returnedBy(refund, after) {
   const notPaid = balance === undefined ? growth((sold) => [sold.counter_payment?.owed]) : balance - left;
   const owed = balance === undefined ? notPaid : Math.max(0, Math.min(notPaid, -left));
   const all = after.legs ? growth((sold) => [sold.counter_payment?.returned]) : sumOf(refundedItems(refund));
-  // A terminal refuses nothing, so what an order still owes is cash.
-  const inCash = after.legs ? Math.min(all, paidAtCounter(before).cash) : before.method === 'cash' ? all : 0;
+  const inCash = Math.min(all, paidAtCounter(before).cash);
+  const handed = before.method ? all - Math.max(0, notPaid) : 0;
+  // An order owes only cash, because a terminal refuses nothing. A booking refunds by card only after all its cash.
+  const cash = after.legs ? Math.max(0, inCash - notPaid) : Math.min(inCash, handed);
   return {
-    cash: Math.max(0, inCash - Math.max(0, notPaid)),
-    card: before.method ? all - Math.max(inCash, notPaid) : 0,
+    cash,
+    card: Math.max(0, handed - cash),
     owed,
     giftCard: growth((sold) => sold.gift_cards?.map(({ returned }) => returned)),
     online: growth((sold) => sold.refunds?.map((entry) => entry.amount)),

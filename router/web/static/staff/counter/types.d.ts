@@ -118,7 +118,7 @@ export interface Sold {
 /** An entry of a list of bookings. */
 export interface Listed extends Omit<Sold, 'id'> {
   paid_by?: string;
-  drawer?: string;
+  card_amount?: Money;
   order?: { reference: string; venue: string };
 }
 
@@ -142,7 +142,6 @@ export interface TaxDocument {
   number: string;
   kind: 'invoice' | 'credit_note';
   taxes: { basis_points: number; exact_basis_points?: number; net: Money; tax: Money }[];
-  payments: { method: string; amount: Money }[];
   seller: Seller;
   notice?: string;
 }
@@ -152,10 +151,10 @@ export interface Purchase extends Sold {
   method?: Method;
   /** The cash that the visitor handed over. */
   tendered?: number;
-  /** With the method `cash`: the part that was paid by card. After the sale it is missing only if it is unknown. */
+  /** With the method `cash`: the part that was paid by card. */
   cardPart?: number;
-  /** The drawer that took the cash of a booking that was found. */
-  drawer?: string;
+  /** Whether a sale that was found was paid in both ways, also if nothing of it is left. */
+  isSplit?: boolean;
 }
 
 /** A sale whose places are held. */

@@ -216,7 +216,7 @@ export default {
   paid_card: 'بطاقة في الشباك',
   paid_split: 'بطاقة ونقد',
   paid_order: 'مع الطلب',
-  paid_unpaid: 'لا دفع مسجل',
+  paid_unpaid: 'لم يُدفع عند البيع',
   refunds: 'المردودات',
   refund_pending: 'في الطريق',
   refund_succeeded: 'تم الرد',

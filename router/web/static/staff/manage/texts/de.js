@@ -226,7 +226,7 @@ export default {
   paid_card: 'Karte an der Kasse',
   paid_split: 'Karte und bar',
   paid_order: 'Mit der Bestellung',
-  paid_unpaid: 'Keine Zahlung erfasst',
+  paid_unpaid: 'Nicht beim Verkauf',
   refunds: 'Erstattungen',
   refund_pending: 'unterwegs',
   refund_succeeded: 'zurückgezahlt',

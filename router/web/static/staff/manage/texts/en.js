@@ -229,7 +229,7 @@ export default {
   paid_card: 'Card at the counter',
   paid_split: 'Card and cash',
   paid_order: 'With the order',
-  paid_unpaid: 'No payment recorded',
+  paid_unpaid: 'Not at the sale',
   refunds: 'Refunds',
   refund_pending: 'on its way',
   refund_succeeded: 'paid back',

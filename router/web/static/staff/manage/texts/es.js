@@ -226,7 +226,7 @@ export default {
   paid_card: 'Tarjeta en taquilla',
   paid_split: 'Tarjeta y efectivo',
   paid_order: 'Con el pedido',
-  paid_unpaid: 'Sin pago registrado',
+  paid_unpaid: 'No en el momento de la venta',
   refunds: 'Reembolsos',
   refund_pending: 'en camino',
   refund_succeeded: 'devuelto',

@@ -229,7 +229,7 @@ export default {
   paid_card: 'Carte au guichet',
   paid_split: 'Carte et espèces',
   paid_order: 'Avec la commande',
-  paid_unpaid: 'Aucun paiement enregistré',
+  paid_unpaid: 'Pas lors de la vente',
   refunds: 'Remboursements',
   refund_pending: 'en cours',
   refund_succeeded: 'remboursé',

@@ -215,7 +215,7 @@ export default {
   paid_card: '窓口でカード',
   paid_split: 'カードと現金',
   paid_order: '注文時に支払い',
-  paid_unpaid: '支払いの記録なし',
+  paid_unpaid: '販売時の支払いなし',
   refunds: '返金',
   refund_pending: '処理中',
   refund_succeeded: '返金済み',

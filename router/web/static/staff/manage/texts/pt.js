@@ -225,7 +225,7 @@ export default {
   paid_card: 'Cartão na bilheteira',
   paid_split: 'Cartão e dinheiro',
   paid_order: 'Com a encomenda',
-  paid_unpaid: 'Sem pagamento registado',
+  paid_unpaid: 'Não no momento da venda',
   refunds: 'Reembolsos',
   refund_pending: 'a caminho',
   refund_succeeded: 'devolvido',
