@@ -321,13 +321,13 @@ async fn opened_in_format(storage: &TestStorage, format: u32) -> OpenError {
 }
 
 async fn a_newer_format_is_refused(storage: TestStorage) {
-    let refused = opened_in_format(&storage, 8).await;
+    let refused = opened_in_format(&storage, 9).await;
     assert!(
         matches!(
             refused,
             OpenError::NewerFormat {
-                found: 8,
-                supported: 7,
+                found: 9,
+                supported: 8,
                 ..
             }
         ),
@@ -348,7 +348,7 @@ async fn format_can_be_raised_but_not_lowered(storage: TestStorage) {
         store.raise_format(7).await.unwrap();
         store.raise_format(3).await.unwrap();
         assert!(
-            store.raise_format(8).await.is_err(),
+            store.raise_format(9).await.is_err(),
             "an unknown format must be refused"
         );
         assert_eq!(store.format(), 7);

@@ -173,7 +173,7 @@ pub struct VenueDescription {
     pub time_zone: String,
     /// ISO 4217 code, for example `EUR`.
     pub currency: String,
-    /// Tax rate in hundredths of a percent, with at most two decimals: 887.5 is 8.875 %. Prices include the tax.
+    // With a doc comment, utoipa would add that the number is an object.
     #[schema(inline)]
     pub tax_basis_points: BasisPoints,
     /// Maximum number of people in the building at once, over all products.

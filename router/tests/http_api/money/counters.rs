@@ -229,7 +229,7 @@ async fn sale_is_paid_partly_in_cash_and_partly_by_card() {
     }
     assert_eq!(
         museums.till("harbour").await[2..],
-        ["credit_note card -2000 cash -800"; 2]
+        ["credit_note order 2800", "credit_note cash 800 card 2000"]
     );
 }
 

@@ -9,7 +9,7 @@ use serde::de::{Deserialize, Deserializer, Error, Unexpected, Visitor};
 use crate::catalogue::bounds::MAX_TAX_BASIS_POINTS;
 use crate::catalogue::tax_rate;
 
-/// Hundredths of a percent, with at most two decimals.
+/// Tax rate in hundredths of a percent, with at most two decimals: 887.5 is 8.875 %. Prices include the tax.
 #[derive(Clone, Copy, Debug, Default, PartialEq, utoipa::ToSchema)]
 pub struct BasisPoints(pub f64);
 
