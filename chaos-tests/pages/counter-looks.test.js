@@ -17,12 +17,12 @@ hostile.products[0].units = hostile.products[0].units.map((unit, index) => (inde
 
 const catalogue = catalogueOf(museum('light'), museum('dark'), museum('keys'), hostile);
 const stories = await setUpStories({ catalogue, nodes: 1, shards: 1 });
-const { ledgerOf, openCounter, openDevice } = counterStories(stories);
+const { ledgerOf, openCounter, openDevice, slotAt } = counterStories(stories);
 
 await stories.api.post('/v1/admin/promo-codes', { code: 'SPRING', network: 'counters', basis_points: 1000 });
 
 /** Visits every screen in any language, and calls `check` with its name. */
-async function tour(counter, check) {
+async function tour(counter, venue, check) {
   const { page } = counter;
   const click = (selector, index = 0) => page.locator(selector).nth(index).click();
   const [back, main, nav] = ['.decide button', '.decide .main', 'nav button'];
@@ -91,7 +91,11 @@ async function tour(counter, check) {
   await at('refund');
   await click(main);
   await at('refunded');
-  await click(back, 2);
+  await click(main);
+  // A refund that names no way of payment stays owed.
+  const { id: slot } = await slotAt(venue, 'general', '14:00');
+  const { id } = await stories.api.book({ venue, slot, channel: 'counter', payment: { method: 'card' } });
+  await stories.api.post(`/v1/bookings/${id}/cancel`);
   await click(nav, 1);
   await click('.found button');
   await at('booking', 'booking-owed');
@@ -132,7 +136,7 @@ for (const [venue, looks, options] of [
     const { page } = counter;
     counter.looks = `counter-${venue}`;
     counter.problems.allowNetworkErrors();
-    await tour(counter, async (name) => {
+    await tour(counter, venue, async (name) => {
       await screenshot(page, `${counter.looks}-${name}`);
       await checkAccessibility(page);
       const overflows = () =>

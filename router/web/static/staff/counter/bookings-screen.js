@@ -8,7 +8,7 @@ import * as parts from './parts.js';
 import { balanceOf, documentsOf, isSold, itemsOf, paidAtCounter, pathOf, remainingOf, sumOf } from './purchase.js';
 import { printSale } from './receipt.js';
 import { get, loadModule, modules, now, showFailure, using } from './server.js';
-import { saved, show, state, update, venueId, venuePath } from './state.js';
+import { show, state, update, venueId, venuePath } from './state.js';
 import { amount, dayOf, filled, itemName, text, venueTime, visitName } from './words.js';
 
 const { dayField, decision, field, heading, keepKeys, submitting, summary, type } = parts;
@@ -86,7 +86,12 @@ async function open({ reference, order, paid_by: paidBy, card_amount: byCard }) 
   update({
     screen: 'booking',
     problem: balance === null ? text('owedUnknown') : undefined,
-    opened: { purchase: { ...sold, method, isSplit: way === 'split', cardPart: byCard?.amount }, documents, selected, balance: balance ?? undefined },
+    opened: {
+      purchase: { ...sold, method, isSplit: way === 'split', cardPart: byCard?.amount },
+      documents,
+      selected,
+      balance: balance ?? undefined,
+    },
   });
 }
 
