@@ -46,12 +46,18 @@ async fn a_shard_without_a_quorum_cannot_be_booked_and_the_others_can() {
         .start()
         .await;
     until_success(&cluster, &[("1", 1.0), ("2", 1.0)]).await;
+    // Just after the founding, a leader that has not heard of the cluster's version yet refuses a probe.
+    let before = samples(&cluster, router::PROBE_ATTEMPTS.name, "outcome").await.unwrap();
     cluster.kill(1);
     cluster.kill(2);
     until_success(&cluster, &[("1", 0.0), ("2", 1.0)]).await;
     let outcomes = samples(&cluster, router::PROBE_ATTEMPTS.name, "outcome").await.unwrap();
     assert!(outcomes["unavailable"] + outcomes["unknown"] > 0.0, "{outcomes:?}");
-    assert_eq!(outcomes["wrong"] + outcomes["refused"], 0.0, "{outcomes:?}");
+    assert_eq!(
+        outcomes["wrong"] + outcomes["refused"],
+        before["refused"],
+        "{outcomes:?}"
+    );
     cluster.start_node(1);
     cluster.start_node(2);
     until_success(&cluster, &[("1", 1.0), ("2", 1.0)]).await;
