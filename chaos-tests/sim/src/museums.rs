@@ -67,6 +67,7 @@ fn product(slug: &str, kind: ProductKind, capacity: u32, guides: Option<u32>) ->
         // Visitors book slots of the next day, and gates scan their tickets right after the purchase.
         early_entry_minutes: 2 * 24 * 60,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: vec![unit("adult", 1_400, 1), unit("family", 3_200, 4)],
     }
 }
@@ -79,6 +80,8 @@ pub fn venue(number: usize) -> VenueDefinition {
     VenueDefinition {
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: checkout(&slug),
         slug,
@@ -98,6 +101,7 @@ pub fn venue(number: usize) -> VenueDefinition {
             days: 127,
             from_minute: 600,
             to_minute: 1_080,
+            dates: Default::default(),
         }],
         closed: Vec::new(),
         products: vec![

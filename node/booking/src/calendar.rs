@@ -1,4 +1,4 @@
-//! Computes slots from opening hours: which instants a venue's weekly hours mean on one day.
+//! Computes slots from opening hours: which instants a venue's hours mean on one day.
 //!
 //! Only the proposer of slots calls this module: the leader of a venue's shard keeps a rolling window of days planned,
 //! and proposes the resulting slots as instants. Replicas never call it when they apply log entries, because it needs
@@ -16,7 +16,7 @@ pub(crate) mod zone;
 
 use self::zone::Zone;
 pub use crate::catalogue::revision;
-use crate::catalogue::{ProductDefinition, ProductKind, VenueDefinition, bounds};
+use crate::catalogue::{Opening, ProductDefinition, ProductKind, VenueDefinition, bounds};
 use crate::command::{SlotPlan, SlotSpec};
 use crate::time::{DAY, MINUTE, ServiceDay, Timestamp};
 
@@ -70,7 +70,8 @@ struct OpenHours {
 /// Timed, guided and group products have a slot every `slot_minutes` of *elapsed* time from each opening. A slot that
 /// would end after closing is left out. If the product sets `last_entry_before_close_minutes`, the last slot instead
 /// starts at least that many minutes before closing, and ends at closing at the latest. A day pass has one slot, from
-/// the first opening to `last_entry_before_close_minutes` before the last closing.
+/// the first opening to `last_entry_before_close_minutes` before the last closing. A product with start times has a
+/// slot of `slot_minutes` at each, which the next start cuts short.
 ///
 /// # Errors
 /// [`CalendarError`] if this binary cannot convert the day's local times.
@@ -140,8 +141,9 @@ fn slots(
     product: &ProductDefinition,
     day: ServiceDay,
 ) -> Result<Vec<SlotSpec>, CalendarError> {
-    let openings = openings_on(definition, zone, day)?;
+    let openings = openings_on(|day| definition.hours_of(product, day), zone, day)?;
     let spans: Vec<SlotTimes> = match product.kind {
+        _ if !product.schedule.starts.is_empty() => slots_at_starts(definition, zone, product, day)?,
         ProductKind::Day => day_pass_slot(product, &openings).into_iter().collect(),
         ProductKind::Timed | ProductKind::Guided | ProductKind::Group => {
             if product.slot_minutes == 0 {
@@ -192,7 +194,7 @@ pub fn service_day_of(definition: &VenueDefinition, instant: Timestamp) -> Resul
         day: ServiceDay(utc_day),
     })?;
     let yesterday = today.plus_days(-1);
-    let still_open = openings_on(definition, &zone, yesterday)?
+    let still_open = openings_on(|day| definition.hours_on(day).collect(), &zone, yesterday)?
         .iter()
         .any(|opening| (opening.open..opening.close).contains(&instant));
     Ok(if still_open { yesterday } else { today })
@@ -217,33 +219,59 @@ fn open_zone(definition: &VenueDefinition) -> Result<Zone, CalendarError> {
     })
 }
 
-/// Returns the openings that begin on `day`, in order.
-fn openings_on(definition: &VenueDefinition, zone: &Zone, day: ServiceDay) -> Result<Vec<OpenHours>, CalendarError> {
-    if definition.closed.contains(&day) {
-        return Ok(Vec::new());
-    }
-    let today = definition
-        .opening
-        .iter()
-        .filter(|opening| opening.days >> day.weekday() & 1 == 1);
+/// Returns the openings that begin on `day`, in order. `hours` has those of any day in local time. An opening that would
+/// overlap the next one ends when that begins: a special day can open before the night of the day before has ended.
+fn openings_on<'a>(
+    hours: impl Fn(ServiceDay) -> Vec<&'a Opening>,
+    zone: &Zone,
+    day: ServiceDay,
+) -> Result<Vec<OpenHours>, CalendarError> {
+    let at = |day, minute| {
+        zone.first_instant_at(day, minute)
+            .ok_or(CalendarError::OutOfRange { day })
+    };
+    let tomorrow = day.plus_days(1);
     let mut openings = Vec::new();
-    for opening in today {
-        let closing_day = day.plus_days(i32::from(opening.to_minute <= opening.from_minute));
-        let at = |day, minute| {
-            zone.first_instant_at(day, minute)
-                .ok_or(CalendarError::OutOfRange { day })
+    for opening in hours(day) {
+        let close = match opening.ends_next_day() {
+            true => {
+                let next = hours(tomorrow).into_iter().map(|next| next.from_minute);
+                at(tomorrow, next.fold(opening.to_minute, u16::min))?
+            }
+            false => at(day, opening.to_minute)?,
         };
-        let hours = OpenHours {
-            open: at(day, opening.from_minute)?,
-            close: at(closing_day, opening.to_minute)?,
-        };
-        // The opening is empty if a clock change skipped all of it.
-        if hours.open < hours.close {
-            openings.push(hours);
-        }
+        let open = at(day, opening.from_minute)?;
+        openings.push(OpenHours { open, close });
     }
     openings.sort_unstable();
+    for next in 1..openings.len() {
+        openings[next - 1].close = openings[next - 1].close.min(openings[next].open);
+    }
+    // An opening is empty if a clock change skipped all of it.
+    openings.retain(|hours| hours.open < hours.close);
     Ok(openings)
+}
+
+fn slots_at_starts(
+    definition: &VenueDefinition,
+    zone: &Zone,
+    product: &ProductDefinition,
+    day: ServiceDay,
+) -> Result<Vec<SlotTimes>, CalendarError> {
+    let starts = definition.starts_of(product, day);
+    let starts: Option<Vec<Timestamp>> = starts.map(|minute| zone.first_instant_at(day, minute)).collect();
+    let mut starts = starts.ok_or(CalendarError::OutOfRange { day })?;
+    starts.sort_unstable();
+    starts.dedup();
+    let slot = |(position, &start): (usize, &Timestamp)| {
+        let end = start.plus_minutes(product.slot_minutes.into());
+        SlotTimes {
+            start,
+            end: starts.get(position + 1).map_or(end, |next| end.min(*next)),
+            occupies_until: start.plus_minutes(product.visit_minutes.into()),
+        }
+    };
+    Ok(starts.iter().enumerate().map(slot).collect())
 }
 
 struct SlotTimes {

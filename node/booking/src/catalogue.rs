@@ -7,9 +7,11 @@
 
 pub mod bounds;
 mod colour;
+mod dates;
 mod description;
 pub mod encoding;
 mod goods;
+mod hours;
 pub mod language;
 mod pricing;
 mod seller;
@@ -19,12 +21,14 @@ mod texts;
 mod validate;
 
 pub use colour::Colour;
+pub use dates::{DatePattern, Dates, WEEKDAYS, clock_time, weekday_names};
 pub use description::{
     BasisPoints, BundleDescription, BundleUnitDescription, GoodDescription, LegDescription, LinksDescription,
     NetworkDescription, NetworkHeader, OpeningDescription, PriceRuleDescription, ProductDescription, SellerDescription,
-    ThemeDescription, TranslationDescription, UnitDescription, VenueDescription,
+    StartsDescription, ThemeDescription, TranslationDescription, UnitDescription, VenueDescription,
 };
 pub use goods::{GoodDefinition, GoodKind};
+pub use hours::{Opening, Schedule, Starts};
 pub use pricing::{EVERY_DAY, PriceLimits, PriceRule, Pricing};
 pub use seller::{Billing, Seller, TaxRounding, is_country};
 pub use storefront::{Artwork, Links, PATTERNS, Storefront, Theme};
@@ -89,10 +93,14 @@ pub struct VenueDefinition {
     pub checkout: Checkout,
     /// How the venue appears in a shop.
     pub storefront: Storefront,
-    /// Weekly opening hours.
+    /// Regular opening hours. All that match a day add up.
     pub opening: Vec<Opening>,
-    /// Days without opening.
+    /// Hours that replace `opening` on their days.
+    pub special_days: Vec<Opening>,
+    /// Single days without opening.
     pub closed: Vec<ServiceDay>,
+    /// Spans and recurring days without opening.
+    pub closed_dates: Dates,
     /// Products, in the order of the file.
     pub products: Vec<ProductDefinition>,
     /// What the venue sells without a slot, in the order of the file.
@@ -139,17 +147,6 @@ impl Default for Checkout {
             bundles: Vec::new(),
         }
     }
-}
-
-/// Opening hours on some weekdays.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Opening {
-    /// Weekdays, as a bit mask; bit 0 is Monday.
-    pub days: u8,
-    /// Opening time, in minutes after local midnight.
-    pub from_minute: u16,
-    /// Closing time, in minutes after local midnight, up to 1440. If not after `from_minute`, it is on the next day.
-    pub to_minute: u16,
 }
 
 /// How a product is visited.
@@ -240,6 +237,8 @@ pub struct ProductDefinition {
     pub units: Vec<UnitDefinition>,
     /// Tax rate and price rules.
     pub pricing: Pricing,
+    /// Its own dates and times.
+    pub schedule: Schedule,
 }
 
 impl ProductDefinition {

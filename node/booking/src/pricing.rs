@@ -7,7 +7,7 @@
 //! zone table. If the clocks change between sale and visit, the count of days ahead therefore changes an hour before or
 //! after local midnight. Only confirmed places count as sold: holds are free, so anybody could raise prices with them.
 
-use crate::catalogue::bounds::MAX_PRICE;
+use crate::catalogue::bounds::{MAX_PRICE, MAX_PRICE_RULES};
 use crate::catalogue::{PriceRule, ProductDefinition, UnitDefinition};
 use crate::money;
 use crate::outcome::SlotView;
@@ -64,6 +64,7 @@ impl Sale {
         };
         is_in_time
             && rule.days >> day.weekday() & 1 == 1
+            && rule.dates.allows(day)
             && rule.first_day.is_none_or(|first| day >= first)
             && rule.last_day.is_none_or(|last| day <= last)
             && rule.min_days_ahead.is_none_or(|min| days_ahead >= min.into())
@@ -71,32 +72,53 @@ impl Sale {
             && rule.min_sold_basis_points.is_none_or(is_sold)
     }
 
-    /// The sum of the product's matching rules, in basis points. It is the same for all units.
+    /// The product's matching rules as bits. Sales with the same bits have the same prices.
     #[must_use]
-    pub fn change(&self, product: &ProductDefinition) -> i64 {
-        let matching = product.pricing.rules.iter().filter(|rule| self.matches(rule));
-        matching.map(|rule| i64::from(rule.basis_points)).sum()
+    pub fn matching(&self, product: &ProductDefinition) -> u64 {
+        const { assert!(MAX_PRICE_RULES <= 64) };
+        let rules = product.pricing.rules.iter();
+        rules.fold(0, |bits, rule| bits << 1 | u64::from(self.matches(rule)))
     }
 }
 
-/// The price of one unit in minor units, tax included. See [`changed_price`] for `step`.
+/// The price of one unit in minor units, tax included. A changed price is raised to a multiple of `step`.
 #[inline]
 #[must_use]
 pub fn unit_price(product: &ProductDefinition, unit: &UnitDefinition, sale: &Sale, step: i64) -> i64 {
     if product.pricing.rules.is_empty() {
         return unit.price;
     }
-    changed_price(product, unit, sale.change(product), step)
+    price_by_rules(product, unit, sale, step)
 }
 
-/// The unit's list price after a [`Sale::change`]: rounded to a whole minor unit, halves up, and kept within the
+/// The last matching rule with a price for the unit replaces its list price, and the changes of all add up.
+fn price_by_rules(product: &ProductDefinition, unit: &UnitDefinition, sale: &Sale, step: i64) -> i64 {
+    let (mut set, mut change, mut is_free) = (None, 0, false);
+    let concerns = |rule: &PriceRule| rule.units.is_empty() || rule.units.contains(&unit.slug);
+    for rule in product
+        .pricing
+        .rules
+        .iter()
+        .filter(|rule| concerns(rule) && sale.matches(rule))
+    {
+        set = rule.price_of(&unit.slug).or(set);
+        change += i64::from(rule.basis_points);
+        // Rules without dates and units are those of released catalogues, in which the floor always holds.
+        is_free |= i64::from(rule.basis_points) == -WHOLE && !(rule.dates.0.is_empty() && rule.units.is_empty());
+    }
+    if is_free || set == Some(0) {
+        return 0;
+    }
+    changed_price(product, unit, set.unwrap_or(unit.price), change, step)
+}
+
+/// The price `base` after a `change` in basis points: rounded to a whole minor unit, halves up, and kept within the
 /// unit's floor and ceiling. It is never negative. A changed price is first raised to a multiple of `step`, which is
 /// [`Payable::step`](money::Payable::step). Rules before version 4 do not raise it, so a router never shows less than
 /// they charge.
-#[must_use]
-pub fn changed_price(product: &ProductDefinition, unit: &UnitDefinition, change: i64, step: i64) -> i64 {
+fn changed_price(product: &ProductDefinition, unit: &UnitDefinition, base: i64, change: i64, step: i64) -> i64 {
     let whole = i128::from(WHOLE);
-    let exact = i128::from(unit.price) * (whole + i128::from(change)).max(0);
+    let exact = i128::from(base) * (whole + i128::from(change)).max(0);
     let price = i64::try_from((exact + whole / 2) / whole).unwrap_or(MAX_PRICE);
     let price = if change == 0 {
         price

@@ -347,6 +347,8 @@ mod tests {
             void_minutes: 15,
             goods: Vec::new(),
             seller: None,
+            special_days: Vec::new(),
+            closed_dates: Default::default(),
             storefront: Default::default(),
             checkout: Default::default(),
             opening: Vec::new(),

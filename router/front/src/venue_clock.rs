@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use http::header::RETRY_AFTER;
 use jiff::civil::Date;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
-use rotunda_booking::catalogue::{Opening, VenueDefinition};
+use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 
 use crate::problem::{Code, Problem};
@@ -20,22 +20,17 @@ pub const HOUR: i64 = 3_600_000;
 /// A venue's time zone and opening hours.
 pub struct VenueClock<'a> {
     zone: TimeZone,
-    opening: &'a [Opening],
-    closed: &'a [ServiceDay],
+    definition: &'a VenueDefinition,
 }
 
 impl<'a> VenueClock<'a> {
     /// `None` if this binary does not know the venue's time zone, because a newer router imported the venue.
     pub fn of(definition: &'a VenueDefinition) -> Option<Self> {
-        Self::new(&definition.time_zone, &definition.opening, &definition.closed)
-    }
-
-    fn new(zone: &str, opening: &'a [Opening], closed: &'a [ServiceDay]) -> Option<Self> {
         // The database caches time zones that have been read.
         static BUNDLED: OnceLock<TimeZoneDatabase> = OnceLock::new();
         let tables = BUNDLED.get_or_init(TimeZoneDatabase::bundled);
-        let zone = tables.get(zone).ok()?;
-        Some(Self { zone, opening, closed })
+        let zone = tables.get(&definition.time_zone).ok()?;
+        Some(Self { zone, definition })
     }
 
     /// The first instant of a local day. If the clocks skip midnight, that is the moment of the change. `None` for
@@ -65,13 +60,14 @@ impl<'a> VenueClock<'a> {
         let today = ServiceDay::from_civil(i32::from(local.year()), local.month() as u8, local.day() as u8)?;
         let yesterday = today.plus_days(-1);
         let minute = i64::from(local.hour()) * 60 + i64::from(local.minute());
-        let still_open = self.opening.iter().any(|opening| {
-            let (from, to) = (i64::from(opening.from_minute), i64::from(opening.to_minute));
-            let of_yesterday = opening.days >> yesterday.weekday() & 1 == 1;
-            of_yesterday && to <= from && minute < to
-        });
-        let was_open = !self.closed.contains(&yesterday);
-        Some(if still_open && was_open { yesterday } else { today })
+        let mut last_night = self.definition.hours_on(yesterday);
+        let still_open = last_night.any(|hours| hours.ends_next_day() && minute < hours.to_minute.into());
+        let has_opened = || {
+            self.definition
+                .hours_on(today)
+                .any(|hours| minute >= hours.from_minute.into())
+        };
+        Some(if still_open && !has_opened() { yesterday } else { today })
     }
 }
 
@@ -92,17 +88,27 @@ pub fn unknown_zone(slug: &str) -> Problem {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+    use rotunda_booking::catalogue::{Dates, Opening};
+
     use super::*;
 
     /// Open on Fridays from 10:00 to 02:00. In `days`, the lowest bit is Monday.
-    const FRIDAYS: &[Opening] = &[Opening {
-        days: 0b001_0000,
-        from_minute: 600,
-        to_minute: 120,
-    }];
+    fn fridays(zone: &str) -> VenueDefinition {
+        VenueDefinition {
+            time_zone: zone.to_owned(),
+            opening: vec![Opening {
+                days: 0b001_0000,
+                from_minute: 600,
+                to_minute: 120,
+                dates: Dates::default(),
+            }],
+            ..crate::live::snapshot::tests::catalogue(1).definition
+        }
+    }
 
     fn midnight(zone: &str, day: &str) -> String {
-        let clock = VenueClock::new(zone, FRIDAYS, &[]).unwrap();
+        let venue = fridays(zone);
+        let clock = VenueClock::of(&venue).unwrap();
         clock.midnight(day.parse().unwrap()).unwrap().to_rfc3339(0)
     }
 
@@ -126,7 +132,8 @@ mod tests {
     #[test]
     fn repeated_hour_has_two_offsets() {
         let offset = |zone: &str, at: &str| {
-            let clock = VenueClock::new(zone, FRIDAYS, &[]).unwrap();
+            let venue = fridays(zone);
+            let clock = VenueClock::of(&venue).unwrap();
             clock.offset_minutes(Timestamp::parse_rfc3339(at).unwrap()).unwrap()
         };
         assert_eq!(offset("Europe/Lisbon", "2027-10-31T00:30:00+00:00"), 60);
@@ -137,7 +144,8 @@ mod tests {
 
     #[test]
     fn opening_past_midnight_belongs_to_the_day_before() {
-        let clock = VenueClock::new("America/New_York", FRIDAYS, &[]).unwrap();
+        let venue = fridays("America/New_York");
+        let clock = VenueClock::of(&venue).unwrap();
         let day = |text: &str| {
             clock
                 .service_day(Timestamp::parse_rfc3339(text).unwrap())

@@ -214,12 +214,11 @@ fn day_of(definition: &VenueDefinition, day: ServiceDay, slots: &[staff::StaffSl
         sum.full += u32::from(left == 0);
         sum.nearly_full += u32::from(left > 0 && u64::from(left) * 5 < u64::from(view.capacity));
     }
-    let mut openings = definition.opening.iter();
-    sum.status = if definition.closed.contains(&day) {
+    sum.status = if definition.is_closed(day) {
         CalendarDayStatus::Closed
     } else if is_planned {
         CalendarDayStatus::Open
-    } else if openings.any(|opening| opening.days >> day.weekday() & 1 == 1) {
+    } else if definition.is_open(day) {
         CalendarDayStatus::NotPlanned
     } else {
         CalendarDayStatus::NoOpening

@@ -101,22 +101,25 @@ impl SlotQuery {
     /// An upper limit for the number of slots, from the opening hours.
     fn max_slots(&self, catalogue: &CachedCatalogue) -> usize {
         let definition = &catalogue.definition;
-        let minutes_open = |weekday: u8| {
-            let openings = definition
-                .opening
-                .iter()
-                .filter(|opening| opening.days & 1 << weekday != 0);
-            openings.map(open_minutes).sum::<usize>()
+        // Counts all seasons of a weekday.
+        let minutes_open = |openings: &[Opening]| {
+            let on = |weekday: u8| {
+                let openings = openings.iter().filter(|opening| opening.days & 1 << weekday != 0);
+                openings.map(Opening::minutes).sum::<usize>()
+            };
+            (0..7).map(on).max().unwrap_or(0)
         };
-        let minutes_open = (0..7).map(minutes_open).max().unwrap_or(0);
+        let of_venue = minutes_open(&definition.opening).max(minutes_open(&definition.special_days));
         let products = definition.products.iter().zip(&catalogue.planned_through);
         let wanted = products.filter(|(product, _)| self.product.as_ref().is_none_or(|slug| product.slug == *slug));
         wanted
             .map(|(product, through)| {
                 let to = through.map_or(self.to, |through| self.to.min(through));
                 let days = usize::try_from(to.0 - self.from.0 + 1).unwrap_or(0);
-                let slots_per_day = minutes_open.checked_div(product.slot_minutes as usize).unwrap_or(0) + 1;
-                days * slots_per_day
+                let minutes = of_venue.max(minutes_open(&product.schedule.opening));
+                let in_hours = minutes.checked_div(product.slot_minutes as usize).unwrap_or(0) + 1;
+                let starts: usize = product.schedule.starts.iter().map(|starts| starts.at.len()).sum();
+                days * if starts > 0 { starts } else { in_hours }
             })
             .sum()
     }
@@ -173,11 +176,6 @@ fn fresh_view(call: &Call, venue: &VenueInfo, min_index: Option<u64>) -> Option<
     let view = watched.fresh()?;
     let is_usable = view.shard == venue.shard && min_index.is_none_or(|index| view.index >= index);
     is_usable.then_some((watched, view))
-}
-
-fn open_minutes(opening: &Opening) -> usize {
-    let (from, to) = (usize::from(opening.from_minute), usize::from(opening.to_minute));
-    if to > from { to - from } else { to + 24 * 60 - from }
 }
 
 fn unknown_product(slug: &str, product: &str) -> Problem {

@@ -3,6 +3,7 @@
 
 mod bundles;
 pub mod goods;
+mod hours;
 mod products;
 pub(crate) mod search;
 pub mod venues;

@@ -32,6 +32,7 @@ mod relay;
 mod reports;
 mod route_coverage;
 mod scripted_provider;
+mod seasons;
 mod sessions;
 mod sockets;
 mod staff;

@@ -71,6 +71,7 @@ pub(crate) struct Venue {
     pub(crate) currency: String,
     pub(crate) currency_digits: u8,
     pub(crate) opening: Vec<Opening>,
+    pub(crate) coming_hours: Option<Vec<HoursOfDay>>,
     pub(crate) closed: Vec<Parsed<Date>>,
     pub(crate) theme: Option<Theme>,
     pub(crate) links: Links,
@@ -97,6 +98,13 @@ impl Venue {
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Opening {
     pub(crate) days: Vec<String>,
+    pub(crate) from: String,
+    pub(crate) to: String,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+pub(crate) struct HoursOfDay {
+    pub(crate) day: Parsed<Date>,
     pub(crate) from: String,
     pub(crate) to: String,
 }
@@ -131,6 +139,7 @@ pub(crate) struct Product {
     pub(crate) kind: String,
     pub(crate) on_sale: Option<Parsed<Timestamp>>,
     pub(crate) book_ahead_days: i32,
+    pub(crate) dates: Vec<String>,
     pub(crate) min_units_per_booking: u32,
     pub(crate) max_units_per_booking: u32,
     pub(crate) units: Vec<Unit>,

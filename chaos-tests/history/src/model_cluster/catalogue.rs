@@ -55,6 +55,7 @@ fn product(slug: &str, capacity: u32, guides: Option<u32>) -> ProductDefinition 
         // Gates scan tickets from the start of the run, weeks before their slots.
         early_entry_minutes: EARLY_ENTRY_MINUTES,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: vec![unit(UNITS[0], 1_400, 1), unit(UNITS[1], 3_100, 4)],
     }
 }
@@ -81,6 +82,8 @@ pub(super) fn definition(venue: VenueNo) -> VenueDefinition {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),

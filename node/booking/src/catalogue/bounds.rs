@@ -15,6 +15,13 @@ pub const MAX_VENUE_BYTES: usize = 3 * 1024 * 1024;
 pub const MAX_UNITS: usize = 50;
 /// Openings (opening hours on some weekdays) of a venue.
 pub const MAX_OPENINGS: usize = 50;
+/// Start times in one entry of a product's `starts`: one every five minutes.
+pub const MAX_STARTS: usize = 288;
+/// Default number of minutes after a start time in which its slot admits visitors.
+pub const DEFAULT_START_SLOT_MINUTES: i64 = 15;
+/// Elements of a list of dates, and those of `closed` that are not single days. A hold evaluates the list of each price
+/// rule.
+pub const MAX_DATES: usize = 100;
 /// Closed days of a venue: more than two years of them.
 pub const MAX_CLOSED: usize = 1_000;
 /// Length of names, cities and the claims that units require, in characters.

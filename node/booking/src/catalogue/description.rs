@@ -199,9 +199,13 @@ pub struct VenueDescription {
     pub links: LinksDescription,
     /// Origins of the sites that may embed the shop; at most 20, and empty for none. Default: the network's.
     pub embed_origins: Option<Vec<String>>,
-    /// Weekly opening hours. Empty for a closed venue.
+    /// Opening hours. All that match a day add up. Empty for a closed venue.
     pub opening: Vec<OpeningDescription>,
-    /// Days on which the venue is closed, for example `2026-12-25`.
+    /// Hours that replace `opening` on their `dates`, also on a day of rest.
+    #[serde(default)]
+    pub special_days: Vec<OpeningDescription>,
+    /// Days on which the venue and all its products are closed, each written like `2027-01-06`,
+    /// `2027-01-04..2027-01-15`, `12-25`, `04-01..10-14`, `first sun`, `last mon of may` or `easter+1`.
     #[serde(default)]
     pub closed: Vec<String>,
     /// The products.
@@ -254,12 +258,27 @@ pub struct GoodDescription {
 #[serde(deny_unknown_fields, expecting = "struct Opening")]
 #[schema(as = NetworkFileOpening)]
 pub struct OpeningDescription {
-    /// Weekdays: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`.
-    pub days: Vec<String>,
+    /// Weekdays: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`. With `dates`, the default is the whole week.
+    pub days: Option<Vec<String>>,
+    /// The days of the year, written as in the venue's `closed`. Default: all.
+    pub dates: Option<Vec<String>>,
     /// Opening time, for example `10:00`.
     pub from: String,
     /// Closing time, up to `24:00`. If it is not later than `from`, it is on the next day.
     pub to: String,
+}
+
+/// Start times on some days.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, expecting = "struct Starts")]
+#[schema(as = NetworkFileStarts)]
+pub struct StartsDescription {
+    /// Weekdays: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`. With `dates`, the default is the whole week.
+    pub days: Option<Vec<String>>,
+    /// The days of the year, written as in the venue's `closed`. Default: all.
+    pub dates: Option<Vec<String>>,
+    /// The times, for example `11:00`.
+    pub at: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
@@ -278,7 +297,8 @@ pub struct ProductDescription {
     pub translations: Vec<TranslationDescription>,
     /// `timed` (time slots), `guided` (tours with a guide), `group` (groups such as schools) or `day` (day passes).
     pub kind: String,
-    /// Minutes from the start of one slot to the next; not for `day`.
+    /// Minutes from the start of one slot to the next; not for `day`. With `starts`: how long a slot admits visitors,
+    /// by default 15.
     pub slot_minutes: Option<i64>,
     /// Minutes that a visitor stays in the building; not for `day`.
     pub visit_minutes: Option<i64>,
@@ -317,10 +337,20 @@ pub struct ProductDescription {
     /// Price rules, at most 50. All that match a slot add up.
     #[serde(default)]
     pub price_rules: Vec<PriceRuleDescription>,
+    /// The only days on which the product takes place, written as in the venue's `closed`. Default: all.
+    pub dates: Option<Vec<String>>,
+    /// The product's own hours, instead of the venue's `opening` and `special_days`. They end by `24:00`.
+    #[serde(default)]
+    pub opening: Vec<OpeningDescription>,
+    /// The product's only start times, whatever the venue's hours are; not for `day`.
+    #[serde(default)]
+    pub starts: Vec<StartsDescription>,
+    /// Gates admit visitors this many minutes after the end of their slot. Default: 0.
+    pub late_entry_minutes: Option<i64>,
 }
 
-/// Raises or lowers the prices of the slots that meet all its conditions. Dates and times are those of the slot's
-/// start, in the venue's time.
+/// Sets, raises or lowers the prices of the slots that meet all its conditions. Dates and times are those of the
+/// slot's start, in the venue's time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, expecting = "struct PriceRule")]
 #[schema(as = NetworkFilePriceRule)]
@@ -348,8 +378,17 @@ pub struct PriceRuleDescription {
     pub max_days_ahead: Option<i64>,
     /// At least this share of the slot's places is confirmed, in hundredths of a percent. Holds do not count.
     pub min_sold_basis_points: Option<i64>,
-    /// The change, in hundredths of a percent of each unit's `price`: -1000 is 10 % less.
-    pub basis_points: i64,
+    /// The change, in hundredths of a percent of each unit's `price`: -1000 is 10 % less. A rule has either this or
+    /// `prices`.
+    pub basis_points: Option<i64>,
+    /// The slot starts on one of these days, written as in the venue's `closed`.
+    pub dates: Option<Vec<String>>,
+    /// Ids of the units whose prices `basis_points` changes. Default: all.
+    pub units: Option<Vec<String>>,
+    /// Prices in minor units, by unit id. Those of the last matching rule replace the units' own, and changes apply to
+    /// them.
+    #[serde(default)]
+    pub prices: BTreeMap<String, i64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]

@@ -10,14 +10,17 @@
 //! settings that came with version 2 of the booking rules. Version 5 appends the settings for orders and the bundles,
 //! version 6 the storefront, version 7 the translations of the city and of the bundles' names, and version 8 price
 //! rules, the products' tax rates, goods and the seller; these four came with version 3 of the rules. Version 9 appends
-//! the seller's billing settings and permits fine tax rates; it came with version 4 of the rules. A definition is
+//! the seller's billing settings and permits fine tax rates; version 10 seasons, schedules and the prices that
+//! rules set; these two came with version 4 of the rules. A definition is
 //! always written in the oldest version that can represent it. Its revision therefore stays the same in slot plans and
 //! rows, whichever binary encodes it, and older binaries can read it.
 
+mod dated;
 mod names;
 mod sales;
 mod storefront;
 
+use self::dated::{put_dated_settings, read_dated_settings};
 use self::names::{has_translated_names, put_translated_names, read_translated_names};
 use self::sales::{has_sales_settings, put_billing, put_sales_settings, read_billing, read_sales_settings};
 use self::storefront::{put_storefront, read_storefront};
@@ -29,7 +32,10 @@ use super::{
 use crate::time::{ServiceDay, Timestamp};
 
 /// Newest version of the encoding. A binary reads every version from [`PLAIN_VERSION`] to this one.
-pub const VENUE_VERSION: u8 = 9;
+pub const VENUE_VERSION: u8 = 10;
+
+/// Version for venues with billing settings or fine tax rates, but without the settings of version 10.
+pub const BILLING_VERSION: u8 = 9;
 
 /// Version for venues with pricing, goods or a seller, but without billing settings and fine tax rates.
 pub const SALES_VERSION: u8 = 8;
@@ -129,14 +135,19 @@ pub fn encode_venue(venue: &VenueDefinition, out: &mut Vec<u8>) {
     if let Some(seller) = venue.seller.as_ref().filter(|_| version > SALES_VERSION) {
         put_billing(&seller.billing, out);
     }
+    if version > BILLING_VERSION {
+        put_dated_settings(venue, out);
+    }
 }
 
 /// The oldest version that can represent the definition.
 fn version_of(venue: &VenueDefinition) -> u8 {
     let has_default_window = |product: &ProductDefinition| product.book_ahead_days == DEFAULT_BOOK_AHEAD_DAYS;
     let has_settings = venue.exits_scanned.is_some() || venue.void_minutes != DEFAULT_VOID_MINUTES;
-    if venue.has_billing_settings() {
+    if venue.has_dated_settings() {
         VENUE_VERSION
+    } else if venue.has_billing_settings() {
+        BILLING_VERSION
     } else if has_sales_settings(venue) {
         SALES_VERSION
     } else if has_translated_names(venue) {
@@ -192,6 +203,8 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
         checkout: Checkout::default(),
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Storefront::default(),
         opening: reader.list(read_opening)?,
         closed: reader.list(|reader| Ok(ServiceDay(i32::from_le_bytes(reader.array("day")?))))?,
@@ -223,6 +236,9 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
     }
     if let Some(seller) = venue.seller.as_mut().filter(|_| found > SALES_VERSION) {
         seller.billing = read_billing(&mut reader)?;
+    }
+    if found > BILLING_VERSION {
+        read_dated_settings(&mut reader, &mut venue)?;
     }
     if version_of(&venue) != found {
         return Err(reader.invalid("version"));
@@ -333,6 +349,7 @@ fn read_opening(reader: &mut Reader<'_>) -> Result<Opening, CatalogueDecodeError
         days: reader.u8("opening")?,
         from_minute: u16::from_le_bytes(reader.array("opening")?),
         to_minute: u16::from_le_bytes(reader.array("opening")?),
+        dates: Default::default(),
     })
 }
 
@@ -361,6 +378,7 @@ fn read_product(reader: &mut Reader<'_>, version: u8) -> Result<ProductDefinitio
         re_entry: reader.flag()?,
         early_entry_minutes: reader.u32("number")?,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: reader.list(|reader| read_unit(reader, has_texts))?,
     };
     if has_texts {

@@ -90,6 +90,7 @@ fn product() -> impl Strategy<Value = ProductDefinition> {
                 re_entry: numbers[1] % 2 == 0,
                 early_entry_minutes: numbers[2],
                 pricing: Default::default(),
+                schedule: Default::default(),
                 units,
             },
         )
@@ -162,6 +163,7 @@ fn with_texts() -> impl Strategy<Value = VenueDefinition> {
         days,
         from_minute,
         to_minute,
+        dates: Default::default(),
     });
     (
         prop::array::uniform6(".{0,8}"),
@@ -188,6 +190,8 @@ fn with_texts() -> impl Strategy<Value = VenueDefinition> {
                     void_minutes: DEFAULT_VOID_MINUTES,
                     goods: Vec::new(),
                     seller: None,
+                    special_days: Vec::new(),
+                    closed_dates: Default::default(),
                     storefront: Default::default(),
                     checkout: Default::default(),
                     opening,
@@ -221,12 +225,15 @@ pub(crate) fn plain_venue() -> VenueDefinition {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: vec![Opening {
             days: 0b100_0001,
             from_minute: 600,
             to_minute: 1440,
+            dates: Default::default(),
         }],
         closed: vec![ServiceDay(-1)],
         products: vec![ProductDefinition {
@@ -249,6 +256,7 @@ pub(crate) fn plain_venue() -> VenueDefinition {
             re_entry: false,
             early_entry_minutes: 15,
             pricing: Default::default(),
+            schedule: Default::default(),
             units: vec![UnitDefinition {
                 slug: "u".into(),
                 name: None,
@@ -471,8 +479,8 @@ fn the_encoding_of_version_5_does_not_change() {
 #[test]
 fn a_venue_of_an_unknown_version_is_refused() {
     assert_eq!(
-        decode_venue(&[10, 0, 0]),
-        Err(CatalogueDecodeError::Version { found: 10 })
+        decode_venue(&[11, 0, 0]),
+        Err(CatalogueDecodeError::Version { found: 11 })
     );
     // Version 1 was only written before the first release. Such data no longer exists anywhere.
     assert_eq!(

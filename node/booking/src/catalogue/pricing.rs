@@ -2,7 +2,7 @@
 //!
 //! These are only the settings. [`crate::pricing`] evaluates them.
 
-use super::Texts;
+use super::{Dates, Texts};
 use crate::time::ServiceDay;
 
 /// The mask of [`PriceRule::days`] with all seven weekdays.
@@ -27,7 +27,7 @@ impl Pricing {
     }
 }
 
-/// Raises or lowers the prices of the slots that meet all its conditions.
+/// Sets, raises or lowers the prices of the slots that meet all its conditions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PriceRule {
     /// Display name, such as "Early bird".
@@ -51,8 +51,14 @@ pub struct PriceRule {
     pub max_days_ahead: Option<u32>,
     /// At least this share of the slot's places is confirmed, in basis points.
     pub min_sold_basis_points: Option<u32>,
-    /// The change, in basis points of a unit's list price: -1000 is 10 % less.
+    /// The slot starts on one of these local dates; empty for all.
+    pub dates: Dates,
+    /// Ids of the units whose prices `basis_points` changes; empty for all.
+    pub units: Vec<String>,
+    /// The change, in basis points of a unit's list price: -1000 is 10 % less. It is 0 if the rule has `prices`.
     pub basis_points: i32,
+    /// Prices that replace the list prices, by unit id.
+    pub prices: Vec<(String, i64)>,
 }
 
 impl PriceRule {
@@ -70,8 +76,17 @@ impl PriceRule {
             min_days_ahead: None,
             max_days_ahead: None,
             min_sold_basis_points: None,
+            dates: Dates::default(),
+            units: Vec::new(),
             basis_points,
+            prices: Vec::new(),
         }
+    }
+
+    /// The price that the rule sets for a unit.
+    #[must_use]
+    pub fn price_of(&self, unit: &str) -> Option<i64> {
+        self.prices.iter().find(|(id, _)| id == unit).map(|(_, price)| *price)
     }
 }
 

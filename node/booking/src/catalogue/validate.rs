@@ -14,6 +14,7 @@ mod goods;
 mod opening;
 mod pricing;
 mod products;
+mod schedule;
 mod seller;
 mod storefront;
 #[cfg(test)]
@@ -26,8 +27,8 @@ use std::collections::BTreeMap;
 use self::fields::Report;
 use super::bounds::{
     DEFAULT_CHECKOUT_MINUTES, DEFAULT_HOLD_MINUTES, DEFAULT_MAX_UNITS_PER_BOOKING, DEFAULT_VOID_MINUTES, MAX_BUNDLES,
-    MAX_CAPACITY, MAX_CHECKOUT_MINUTES, MAX_CLOSED, MAX_HOLD_MINUTES, MAX_PRODUCTS, MAX_UNITS_PER_BOOKING,
-    MAX_VENUE_BYTES, MAX_VENUES, MAX_VOID_MINUTES,
+    MAX_CAPACITY, MAX_CHECKOUT_MINUTES, MAX_HOLD_MINUTES, MAX_PRODUCTS, MAX_UNITS_PER_BOOKING, MAX_VENUE_BYTES,
+    MAX_VENUES, MAX_VOID_MINUTES,
 };
 use super::encoding::encode_venue;
 use super::{
@@ -186,15 +187,9 @@ fn venue(at: &str, venue: &VenueDescription, defaults: &Defaults, report: &mut R
         bundles: Vec::new(),
     };
     let storefront = storefront::of_venue(at, venue, &defaults.storefront, report);
-    let opening = opening::weekly(&format!("{at}/opening"), &venue.opening, report);
-    report.at_most(format!("{at}/closed"), venue.closed.len(), MAX_CLOSED, "closed days");
-    let mut closed: Vec<_> = (0..)
-        .zip(venue.closed.iter().take(MAX_CLOSED))
-        .filter_map(|(index, date)| report.date(format!("{at}/closed/{index}"), date))
-        .collect();
-    // Sorted and without duplicates, so that their order in the file does not change the revision.
-    closed.sort_unstable();
-    closed.dedup();
+    let opening = opening::hours(&format!("{at}/opening"), &venue.opening, report);
+    let special_days = opening::special_days(&format!("{at}/special_days"), &venue.special_days, report);
+    let (closed, closed_dates) = opening::closed(&format!("{at}/closed"), &venue.closed, report);
     let products_at = format!("{at}/products");
     report.at_most(&products_at, venue.products.len(), MAX_PRODUCTS, "products");
     report.ids(
@@ -242,7 +237,9 @@ fn venue(at: &str, venue: &VenueDescription, defaults: &Defaults, report: &mut R
         checkout,
         storefront,
         opening,
+        special_days,
         closed,
+        closed_dates,
         products,
         goods,
         seller: seller.map(|seller| seller.of_venue(&venue.id, time_zone)),

@@ -12,7 +12,7 @@ use crate::command::Rules;
 const fn rules_for(encoding: u8) -> Rules {
     const {
         assert!(
-            VENUE_VERSION == 9,
+            VENUE_VERSION == 10,
             "state here which rules the new encoding of venues needs"
         )
     };

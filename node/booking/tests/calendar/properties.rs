@@ -173,7 +173,7 @@ proptest! {
         let day = ServiceDay((change.as_second().div_euclid(86_400)) as i32 + around);
         times.sort_unstable();
         let [a, b, c, d] = times;
-        let opening = |from_minute, to_minute| Opening { days: EVERY_DAY, from_minute, to_minute };
+        let opening = |from_minute, to_minute| Opening { days: EVERY_DAY, from_minute, to_minute, dates: Default::default(), };
         let mut venue = around_the_clock(name);
         // The openings do not overlap. The last one may end after midnight.
         venue.opening = match (a < b && c < d, b < c && a < d, past_midnight) {
@@ -198,7 +198,7 @@ proptest! {
         let day = two_years().0.plus_days(around);
         let to_minute = (from + length) % 1_440;
         let mut venue = around_the_clock(name);
-        venue.opening = vec![Opening { days: EVERY_DAY, from_minute: from, to_minute }];
+        venue.opening = vec![Opening { days: EVERY_DAY, from_minute: from, to_minute, dates: Default::default(), }];
         let clock = Clock::new(&zone(name), day, day);
         for (open, close) in clock.openings(&venue, day) {
             let inside = open.0 + ((close.0 - open.0 - 1) as f64 * into) as i64;

@@ -248,6 +248,7 @@ fn a_skipped_opening_time_means_the_moment_of_the_clock_change() {
         days: EVERY_DAY,
         from_minute,
         to_minute,
+        dates: Default::default(),
     };
     // The hour from one to two is skipped on this Sunday. The evening that closes at half past one closes at the clock
     // change, and the morning that opens at half past one opens then.

@@ -38,6 +38,7 @@ pub(crate) fn venue() -> VenueDefinition {
         re_entry: false,
         early_entry_minutes: 15,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: vec![unit],
     };
     VenueDefinition {
@@ -55,12 +56,15 @@ pub(crate) fn venue() -> VenueDefinition {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: vec![Opening {
             days: 127,
             from_minute: 600,
             to_minute: 660,
+            dates: Default::default(),
         }],
         closed: Vec::new(),
         products: vec![product],

@@ -137,6 +137,8 @@ fn venue_definition(words: &[&str]) -> VenueDefinition {
         void_minutes: count(words, "void").unwrap_or(15),
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Checkout {
             payment_required: option(words, "payment") == Some("required"),
@@ -147,6 +149,7 @@ fn venue_definition(words: &[&str]) -> VenueDefinition {
             days: 127,
             from_minute: 600,
             to_minute: 1080,
+            dates: Default::default(),
         }],
         closed: Vec::new(),
         products: Vec::new(),
@@ -184,6 +187,7 @@ fn product(words: &[&str]) -> ProductDefinition {
             tax_basis_points: count(words, "tax"),
             ..Pricing::default()
         },
+        schedule: Default::default(),
         units: Vec::new(),
     }
 }

@@ -86,6 +86,8 @@ fn import(venue: u32) -> Command {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),

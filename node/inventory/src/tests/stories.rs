@@ -55,6 +55,8 @@ fn definition() -> VenueDefinition {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),
@@ -79,6 +81,7 @@ fn definition() -> VenueDefinition {
             re_entry: false,
             early_entry_minutes: 15,
             pricing: Default::default(),
+            schedule: Default::default(),
             units: vec![unit("adult", 1), unit("coach", 100)],
         }],
     }

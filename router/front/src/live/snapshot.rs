@@ -324,7 +324,7 @@ impl CalendarSnapshot {
         let products = self.catalogue.definition.products.iter().enumerate();
         for (position, product) in products.filter(|(_, product)| !product.pricing.rules.is_empty()) {
             let is_repriced = |slot: &SlotState| {
-                let change = |at| Sale::of(&slot.view, at).change(product);
+                let change = |at| Sale::of(&slot.view, at).matching(product);
                 next_change(before, slot.view.slot.offset_minutes) <= time && change(before) != change(time)
             };
             let days = (position, ServiceDay(i32::MIN))..=(position, ServiceDay(i32::MAX));
@@ -406,4 +406,4 @@ impl CalendarSnapshot {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

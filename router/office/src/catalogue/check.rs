@@ -32,8 +32,17 @@ pub(super) fn authorize(role: Role, before: &Value, after: &Value) -> Result<(),
     Err(Problem::new(Code::Forbidden, detail).issues(changed.iter().map(issue).collect()))
 }
 
-/// Refuses settings that the cluster's nodes cannot store yet. Ignoring them would give other invoices than they say.
+/// Refuses settings that the cluster's nodes cannot store yet. Ignoring them would give other slots, prices or invoices
+/// than they say.
 pub(super) fn version(call: &Call, venue: &VenueDefinition) -> Result<(), Problem> {
+    if venue.has_dated_settings() {
+        let settings = format!(
+            "At {}: `dates`, spans and recurring days in `closed`, `special_days`, a product's `opening`, `starts` and \
+             `late_entry_minutes`, and a price rule's `units` and `prices`",
+            venue.slug
+        );
+        return call.needs_for(&settings, RULES_V4);
+    }
     if !venue.has_billing_settings() {
         return Ok(());
     }

@@ -5,15 +5,13 @@
 //! here.
 
 use rotunda_booking::catalogue::{
-    Artwork, BasisPoints, Billing, BundleDefinition, BundleUnitDefinition, Checkout, EVERY_DAY, GoodDefinition,
-    GoodKind, Links, Opening, PriceRule, Pricing, ProductDefinition, ProductKind, Seller, Storefront, Texts, Theme,
-    Translation, UnitDefinition, VenueDefinition,
+    Artwork, BasisPoints, Billing, BundleDefinition, BundleUnitDefinition, Checkout, Dates, EVERY_DAY, GoodDefinition,
+    GoodKind, Links, Opening, PriceRule, Pricing, ProductDefinition, ProductKind, Schedule, Seller, Starts, Storefront,
+    Texts, Theme, Translation, UnitDefinition, VenueDefinition, clock_time, weekday_names,
 };
 use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use serde_json::{Map, Value, json};
-
-const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 /// One element of a file's `venues`.
 pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
@@ -33,7 +31,9 @@ pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
         checkout,
         storefront,
         opening,
+        special_days,
         closed,
+        closed_dates,
         products,
         goods,
         seller,
@@ -60,13 +60,6 @@ pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
     for (language, city) in cities {
         translations[language]["city"] = json!(city);
     }
-    let hours = |Opening {
-                     days,
-                     from_minute,
-                     to_minute,
-                 }: &Opening| {
-        json!({ "days": weekdays(*days), "from": time(*from_minute), "to": time(*to_minute) })
-    };
     let mut venue = present(json!({
         "id": slug,
         "name": name,
@@ -86,14 +79,40 @@ pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
         "theme": theme.as_ref().map(self::theme),
         "links": present(json!({ "terms": terms, "privacy": privacy, "imprint": imprint })),
         "seller": seller.as_ref().map(self::seller),
+        "special_days": special_days.iter().map(hours).collect::<Value>(),
     }));
     // These lists are written even if they are empty: a file needs some of them, and an edit adds to the others.
     venue["embed_origins"] = json!(embed_origins);
     venue["opening"] = opening.iter().map(hours).collect();
-    venue["closed"] = closed.iter().map(ToString::to_string).collect();
+    venue["closed"] = closed
+        .iter()
+        .map(ToString::to_string)
+        .chain(closed_dates.texts())
+        .collect();
     venue["products"] = products.iter().map(|one| product(one, &clock)).collect();
     venue["goods"] = goods.iter().map(good).collect();
     Ok(venue)
+}
+
+fn hours(opening: &Opening) -> Value {
+    let Opening {
+        days,
+        from_minute,
+        to_minute,
+        dates,
+    } = opening;
+    let (from, to) = (clock_time(*from_minute), clock_time(*to_minute));
+    present(json!({ "days": unless_implied(*days, dates), "dates": dates.texts(), "from": from, "to": to }))
+}
+
+fn start_times(Starts { days, dates, at }: &Starts) -> Value {
+    let at: Value = at.iter().copied().map(clock_time).collect();
+    present(json!({ "days": unless_implied(*days, dates), "dates": dates.texts(), "at": at }))
+}
+
+/// The weekdays of an entry, which are the whole week by default if it has dates.
+fn unless_implied(days: u8, dates: &Dates) -> Option<Vec<&'static str>> {
+    (days != EVERY_DAY || dates.0.is_empty()).then(|| weekday_names(days))
 }
 
 fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
@@ -118,7 +137,14 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         early_entry_minutes,
         units,
         pricing,
+        schedule,
     } = product;
+    let Schedule {
+        dates,
+        opening,
+        starts,
+        late_entry_minutes,
+    } = schedule;
     let Pricing {
         tax_basis_points,
         rules,
@@ -151,6 +177,10 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         "guides": guides,
         "re_entry": re_entry,
         "early_entry_minutes": early_entry_minutes,
+        "late_entry_minutes": (*late_entry_minutes > 0).then_some(late_entry_minutes),
+        "dates": dates.texts(),
+        "opening": opening.iter().map(hours).collect::<Value>(),
+        "starts": starts.iter().map(start_times).collect::<Value>(),
         "tax_basis_points": tax_basis_points.map(rate),
         "price_rules": rules.iter().map(price_rule).collect::<Value>(),
         "units": units.iter().map(|one| unit(one, pricing)).collect::<Value>(),
@@ -204,21 +234,27 @@ fn price_rule(rule: &PriceRule) -> Value {
         min_days_ahead,
         max_days_ahead,
         min_sold_basis_points,
+        dates,
+        units,
         basis_points,
+        prices,
     } = rule;
     let always = PriceRule::always(0);
     present(json!({
         "name": name,
         "translations": translations(texts),
-        "days": (*days != EVERY_DAY).then(|| weekdays(*days)),
-        "from": (*from_minute != always.from_minute).then(|| time(*from_minute)),
-        "to": (*to_minute != always.to_minute).then(|| time(*to_minute)),
+        "days": (*days != EVERY_DAY).then(|| weekday_names(*days)),
+        "from": (*from_minute != always.from_minute).then(|| clock_time(*from_minute)),
+        "to": (*to_minute != always.to_minute).then(|| clock_time(*to_minute)),
         "first_day": first_day.map(|day| day.to_string()),
         "last_day": last_day.map(|day| day.to_string()),
         "min_days_ahead": min_days_ahead,
         "max_days_ahead": max_days_ahead,
         "min_sold_basis_points": min_sold_basis_points,
-        "basis_points": basis_points,
+        "dates": dates.texts(),
+        "units": units,
+        "basis_points": prices.is_empty().then_some(basis_points),
+        "prices": prices.iter().cloned().collect::<Value>(),
     }))
 }
 
@@ -360,17 +396,6 @@ fn translations(texts: &Texts) -> Value {
         )
     };
     Value::Object(texts.translations.iter().map(translation).collect::<Map<_, _>>())
-}
-
-fn weekdays(days: u8) -> Vec<&'static str> {
-    let all = (0..).zip(WEEKDAYS);
-    all.filter(|(bit, _)| days >> bit & 1 == 1)
-        .map(|(_, name)| name)
-        .collect()
-}
-
-fn time(minute: u16) -> String {
-    format!("{:02}:{:02}", minute / 60, minute % 60)
 }
 
 fn unless_empty(text: &str) -> Option<&str> {

@@ -24,7 +24,7 @@ use super::regions::with_region;
 const CONCURRENT_READS: usize = 8;
 
 /// Fields that people look for first, in their order. Other plain fields follow in alphabetical order.
-const FIRST_FIELDS: [&str; 11] = [
+const FIRST_FIELDS: [&str; 12] = [
     "network",
     "id",
     "name",
@@ -32,6 +32,7 @@ const FIRST_FIELDS: [&str; 11] = [
     "kind",
     "type",
     "price",
+    "dates",
     "days",
     "from",
     "to",
@@ -39,9 +40,11 @@ const FIRST_FIELDS: [&str; 11] = [
 ];
 
 /// Fields with long lists, in their order at the end of an object.
-const LAST_FIELDS: [&str; 9] = [
+const LAST_FIELDS: [&str; 11] = [
     "translations",
     "opening",
+    "special_days",
+    "starts",
     "closed",
     "price_rules",
     "units",

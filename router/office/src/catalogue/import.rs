@@ -351,7 +351,7 @@ async fn still_selling(call: &Call, map: &ShardMap, network: &str, named: &[Stri
     let still_sells = |venue: VenueInfo| {
         let lookup = async move {
             match call.catalogue(&venue).await {
-                Ok(Some(catalogue)) if catalogue.definition.opening.is_empty() => None,
+                Ok(Some(catalogue)) if !catalogue.definition.ever_opens() => None,
                 Ok(None) => None,
                 _ => Some(venue.slug),
             }

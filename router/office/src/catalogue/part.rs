@@ -1,5 +1,6 @@
 //! Applies the request of an edit to a venue in the format of a catalogue file. Nothing is validated here.
 
+use rotunda_booking::catalogue::DatePattern;
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::body::invalid_field;
 use rotunda_front::problem::{Code, Problem};
@@ -64,14 +65,31 @@ impl Part {
             }
             Self::ClosedDay(day) => {
                 if let Some(days) = venue["closed"].as_array_mut() {
-                    let day = day.to_string();
-                    days.retain(|known| *known != day);
-                    days.extend(matches!(change, Change::Put(_)).then(|| day.into()));
+                    let text = day.to_string();
+                    days.retain(|known| *known != text);
+                    if matches!(change, Change::Put(_)) {
+                        days.push(text.into());
+                    } else {
+                        must_not_stay_closed(days, *day)?;
+                    }
                 }
                 Ok(None)
             }
         }
     }
+}
+
+/// Refuses to reopen a day that a span or a recurring date would keep closed.
+fn must_not_stay_closed(closed: &[Value], day: ServiceDay) -> Result<(), Problem> {
+    let mut patterns = closed
+        .iter()
+        .filter_map(|text| text.as_str()?.parse::<DatePattern>().ok());
+    let Some(pattern) = patterns.find(|pattern| pattern.contains(day)) else {
+        return Ok(());
+    };
+    let detail =
+        format!("{day} is closed by `{pattern}`. Change that among the museum's closed days. Nothing was changed.");
+    Err(Problem::new(Code::CatalogueConflict, detail))
 }
 
 /// Changes the element with this id in the list of products, units or goods of `parent`.

@@ -134,7 +134,11 @@ async fn booked_slots(
     before: &VenueDefinition,
     after: &VenueDefinition,
 ) -> Result<Vec<StaffSlot>, Problem> {
-    if (&before.opening, &before.closed, &before.products) == (&after.opening, &after.closed, &after.products) {
+    let [old, new] = [before, after].map(|venue| {
+        let days = (&venue.special_days, &venue.closed, &venue.closed_dates);
+        (&venue.opening, days, &venue.products)
+    });
+    if old == new {
         return Ok(Vec::new());
     }
     let now = call.state.backend.now();

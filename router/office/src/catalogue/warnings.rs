@@ -48,8 +48,9 @@ fn unpayable_prices(venue: &VenueDefinition, step: i64) -> Vec<String> {
         for unit in &product.units {
             let limits = product.pricing.limits_of(&unit.slug);
             let (min, max) = limits.map_or((None, None), |limits| (limits.min_price, limits.max_price));
+            let set = product.pricing.rules.iter().map(|rule| rule.price_of(&unit.slug));
             check(
-                &[Some(unit.price), min, max],
+                &set.chain([Some(unit.price), min, max]).collect::<Vec<_>>(),
                 format_args!("unit `{}` of `{}`", unit.slug, product.slug),
             );
         }

@@ -71,6 +71,8 @@ pub fn venue() -> VenueDefinition {
         checkout: Checkout::default(),
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Storefront {
             network_name: Some("Sample Museums".to_owned()),
             address: Some("Rua do Museu 1, Lisboa".to_owned()),

@@ -350,9 +350,9 @@ pub(super) fn slot_bytes(product: &ProductDefinition) -> usize {
     let digits = |price: i64| price.checked_ilog10().unwrap_or(0) as usize + 1;
     // All price rules together raise a price by a factor of less than 1,000.
     let raised = if product.pricing.rules.is_empty() { 0 } else { 3 };
-    let units = product
-        .units
-        .iter()
-        .map(|unit| 49 + digits(unit.price) + raised + unit.slug.len());
+    let set = product.pricing.rules.iter().flat_map(|rule| &rule.prices);
+    let highest_set = set.map(|(_, price)| *price).max().unwrap_or(0);
+    let units = product.units.iter();
+    let units = units.map(|unit| 49 + digits(unit.price.max(highest_set)) + raised + unit.slug.len());
     265 + 2 * product.slug.len() + units.sum::<usize>()
 }

@@ -9,7 +9,7 @@ use rotunda_booking::catalogue::{ProductDefinition, VenueDefinition};
 use rotunda_booking::live::bookable_until;
 use rotunda_booking::money::Payable;
 use rotunda_booking::outcome::{SlotStatus, SlotView};
-use rotunda_booking::pricing::{Sale, changed_price};
+use rotunda_booking::pricing::{Sale, unit_price};
 use rotunda_booking::query::Answer;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, ROTUNDA_COMMIT, commit_token, json_with_weak_etag};
@@ -20,7 +20,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::SlotQuery;
-use crate::catalogue::search::{is_open, lowest_price, price_from};
+use crate::catalogue::search::{lowest_price, price_from};
 use crate::catalogue::venues::venue_catalogue;
 use crate::views::{AsOf, Money};
 
@@ -57,7 +57,7 @@ pub(crate) enum DayStatus {
     Limited,
     /// Slots are on sale, but none has places left.
     SoldOut,
-    /// The venue does not open, or the staff have closed all slots.
+    /// The venue does not open, the product does not take place, or the staff have closed all slots.
     Closed,
     /// The venue opens, but does not sell this day yet.
     NotOnSale,
@@ -115,7 +115,8 @@ impl<'a> Summary<'a> {
     }
 
     fn add<'s>(&mut self, product: &ProductDefinition, slots: impl IntoIterator<Item = &'s SlotView>) {
-        let list_price = price_from(product);
+        // The matching rules of the last slot, and its lowest price. Most slots have those of their neighbour.
+        let mut known = (0, price_from(product));
         for slot in slots {
             let position = usize::try_from(slot.day.0 - self.query.from.0).ok();
             let Some(day) = position.and_then(|position| self.totals.get_mut(position)) else {
@@ -135,17 +136,29 @@ impl<'a> Summary<'a> {
                     day.capacity += u64::from(slot.capacity);
                     day.vacancies += u64::from(slot.vacancies);
                     if slot.vacancies > 0 {
-                        let price = match Sale::of(slot, self.now).change(product) {
-                            0 => list_price,
-                            change => {
-                                let step = Payable::of(&self.definition.currency).step;
-                                lowest_price(product, |unit| changed_price(product, unit, change, step))
-                            }
-                        };
+                        let sale = Sale::of(slot, self.now);
+                        let rules = sale.matching(product);
+                        if rules != known.0 {
+                            let step = Payable::of(&self.definition.currency).step;
+                            known = (
+                                rules,
+                                lowest_price(product, |unit| unit_price(product, unit, &sale, step)),
+                            );
+                        }
+                        let price = known.1;
                         day.price_from = Some(day.price_from.map_or(price, |other| other.min(price)));
                     }
                 }
             }
+        }
+    }
+
+    /// Whether the requested product takes place on the day; without one, whether the venue opens.
+    fn takes_place(&self, day: ServiceDay) -> bool {
+        let mut products = self.definition.products.iter();
+        match products.find(|product| self.query.product.as_ref() == Some(&product.slug)) {
+            Some(product) => self.definition.takes_place(product, day),
+            None => self.definition.is_open(day),
         }
     }
 
@@ -159,7 +172,7 @@ impl<'a> Summary<'a> {
             }
         } else if day < today {
             DayStatus::Over
-        } else if !is_open(self.definition, day) {
+        } else if !self.takes_place(day) {
             DayStatus::Closed
         } else if totals.is_sold_later || self.planned_through.is_none_or(|last| day > last) {
             DayStatus::NotOnSale

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition, VenueDefinition};
 use rotunda_booking::money::Payable;
 use rotunda_booking::outcome::SlotView;
-use rotunda_booking::pricing::{Sale, changed_price};
+use rotunda_booking::pricing::{Sale, unit_price};
 use rotunda_booking::time::Timestamp;
 
 use crate::views::{Money, UnitPrice};
@@ -14,8 +14,8 @@ use crate::views::{Money, UnitPrice};
 /// The price lists of one response. Thousands of slots have only a few different ones, so each is built once.
 pub(super) struct PriceLists<'a> {
     definition: &'a VenueDefinition,
-    /// By the position of the product and the sum of its matching rules.
-    lists: BTreeMap<(usize, i64), Arc<[UnitPrice]>>,
+    /// By the position of the product and its matching rules.
+    lists: BTreeMap<(usize, u64), Arc<[UnitPrice]>>,
 }
 
 impl<'a> PriceLists<'a> {
@@ -35,13 +35,13 @@ impl<'a> PriceLists<'a> {
     ) -> Option<(&'a ProductDefinition, Arc<[UnitPrice]>)> {
         let definition = self.definition;
         let product = definition.products.get(position)?;
-        let change = Sale::of(slot, now).change(product);
+        let sale = Sale::of(slot, now);
         let step = Payable::of(&definition.currency).step;
         let price = |unit: &UnitDefinition| UnitPrice {
             unit: unit.slug.clone(),
-            price: Money::owned(changed_price(product, unit, change, step), &definition.currency),
+            price: Money::owned(unit_price(product, unit, &sale, step), &definition.currency),
         };
-        let list = self.lists.entry((position, change));
+        let list = self.lists.entry((position, sale.matching(product)));
         let list = list.or_insert_with(|| product.units.iter().map(price).collect());
         Some((product, list.clone()))
     }

@@ -17,6 +17,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use self::price_rule::PriceRule;
+use super::hours::{OpeningHours, StartTimes};
 use super::search::{self, SearchRequest, price_from};
 use super::venues::{as_of, venue_catalogue};
 use crate::views::{AsOf, Money};
@@ -127,6 +128,19 @@ pub(crate) struct Product<'a> {
     /// the resulting prices.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     price_rules: Vec<PriceRule<'a>>,
+    /// The only days on which the product takes place, in the notation of the catalogue file; missing for all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(example = json!(["2027-02-10..2027-06-20"]))]
+    dates: Vec<String>,
+    /// The product's own hours; missing if it has the venue's.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    opening: Vec<OpeningHours>,
+    /// The product's only start times; missing if its slots follow opening hours.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    starts: Vec<StartTimes>,
+    /// Gates admit visitors this many minutes after the end of their slot; missing if they do not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    late_entry_minutes: Option<u32>,
 }
 
 /// A unit: a ticket type of a product.
@@ -356,6 +370,10 @@ impl<'a> Product<'a> {
                 .iter()
                 .map(|rule| PriceRule::new(venue, rule, localizer))
                 .collect(),
+            dates: product.schedule.dates.texts(),
+            opening: OpeningHours::list(&product.schedule.opening),
+            starts: product.schedule.starts.iter().map(StartTimes::from).collect(),
+            late_entry_minutes: Some(product.schedule.late_entry_minutes).filter(|&minutes| minutes > 0),
         }
     }
 }

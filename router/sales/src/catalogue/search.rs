@@ -162,7 +162,7 @@ impl Search {
         self.is_in_city(catalogue)
             && self.sells_in(venue)
             && self.has_words(&catalogue.folded().all)
-            && self.open_on.is_none_or(|day| is_open(venue, day))
+            && self.open_on.is_none_or(|day| venue.is_open(day))
             && (self.price.is_none() || venue.products.iter().any(|product| self.costs(product)))
     }
 
@@ -216,12 +216,6 @@ pub(crate) fn lowest_price(product: &ProductDefinition, price: impl Fn(&UnitDefi
     by_itself.map(&price).min().or_else(lowest_of_all).unwrap_or_default()
 }
 
-/// Whether the venue opens on this service day.
-pub(crate) fn is_open(venue: &VenueDefinition, day: ServiceDay) -> bool {
-    let opens = |opening: &rotunda_booking::catalogue::Opening| opening.days >> day.weekday() & 1 == 1;
-    !venue.closed.contains(&day) && venue.opening.iter().any(opens)
-}
-
 /// Whether the product is sold for this service day: its slots are planned, and their sale begins before the day is
 /// over.
 fn is_sold(
@@ -233,7 +227,9 @@ fn is_sold(
     let begins = product
         .on_sale
         .and_then(|instant| VenueClock::of(venue)?.service_day(instant));
-    is_open(venue, day) && planned_through.is_some_and(|last| day <= last) && begins.is_none_or(|first| first <= day)
+    venue.takes_place(product, day)
+        && planned_through.is_some_and(|last| day <= last)
+        && begins.is_none_or(|first| first <= day)
 }
 
 fn price(lowest: Option<&str>, highest: Option<&str>) -> Result<Option<(i64, i64)>, Problem> {

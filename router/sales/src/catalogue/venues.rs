@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use axum::response::Response;
-use rotunda_booking::catalogue::{Opening, VenueDefinition, tax_rate};
+use rotunda_booking::catalogue::{VenueDefinition, tax_rate};
 use rotunda_front::call::{Call, PathParams, json_with_etag, json_with_weak_etag, unknown_venue};
 use rotunda_front::catalogue_cache::CachedCatalogue;
 use rotunda_front::idempotency::Fingerprint;
@@ -18,11 +18,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use self::storefront::{Links, Theme};
+use super::hours::{ComingDays, HoursOfDay, OpeningHours};
 use super::search::{self, SearchRequest};
 use crate::views::AsOf;
-
-/// The names of weekdays in the order of the bits in [`Opening::days`], the lowest bit first.
-const DAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 /// One page of venues.
 #[derive(Debug, Serialize, ToSchema)]
@@ -62,10 +60,16 @@ pub(crate) struct VenueEntry {
     currency: String,
     /// Number of decimal digits of the currency.
     currency_digits: u8,
-    /// Weekly opening hours.
+    /// Opening hours. All that match a day add up.
     opening: Vec<OpeningHours>,
-    /// Days on which the venue is closed.
+    /// Hours that replace `opening` on their days; missing if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    special_days: Vec<OpeningHours>,
+    /// Days on which the venue is closed. Spans and recurring days are listed as far as they can be booked.
     closed: Vec<String>,
+    /// The openings from yesterday to a week ahead. Missing if the hours are the same in every week.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coming_hours: Option<Vec<HoursOfDay>>,
     /// Display name of the network; missing if the venue was last imported before cluster version 7.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "Meridian Museums")]
@@ -112,10 +116,16 @@ pub(crate) struct Venue<'a> {
     exits_scanned: Option<bool>,
     /// Minutes after a sale in which staff may cancel it, even after its slot has begun.
     void_minutes: u32,
-    /// Weekly opening hours.
+    /// Opening hours. All that match a day add up.
     opening: Vec<OpeningHours>,
-    /// Days on which the venue is closed.
+    /// Hours that replace `opening` on their days; missing if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    special_days: Vec<OpeningHours>,
+    /// Days on which the venue is closed. Spans and recurring days are listed as far as they can be booked.
     closed: Vec<String>,
+    /// The openings from yesterday to the last day on sale. Missing if the hours are the same in every week.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coming_hours: Option<Vec<HoursOfDay>>,
     /// Ids of the products. `GET /v1/venues/{venue}/products` returns their details.
     products: Vec<&'a str>,
     payment: PaymentSetting,
@@ -151,20 +161,6 @@ pub(crate) enum PaymentSetting {
     Required,
     /// A hold can be confirmed without a payment.
     Optional,
-}
-
-/// Opening hours on some weekdays, in local time.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct OpeningHours {
-    /// Weekdays.
-    #[schema(example = json!(["tue", "wed"]))]
-    days: Vec<&'static str>,
-    /// Opening time.
-    #[schema(example = "10:00")]
-    from: String,
-    /// Closing time. If it is not later than `from`, it is on the next day.
-    #[schema(example = "18:00")]
-    to: String,
 }
 
 /// Search venues.
@@ -218,7 +214,11 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
         tag.text(&catalogue.definition.slug)
             .number(catalogue.revision)
             .text(network.unwrap_or_default());
-        data.push(entry(&catalogue.definition, network, &mut localizer));
+        let coming = ComingDays::of(&catalogue.definition, call.state.backend.now(), false);
+        if let Some(today) = coming.today {
+            tag.text(&today.to_string());
+        }
+        data.push(entry(&catalogue.definition, network, &mut localizer, coming));
         ControlFlow::Continue(())
     })
     .await?;
@@ -256,6 +256,7 @@ pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Res
     let translated = definition.texts.translations.iter();
     let map = call.shard_map()?;
     let storefront = &definition.storefront;
+    let coming = ComingDays::of(definition, call.state.backend.now(), true);
     let venue = Venue {
         id: &definition.slug,
         network: map.venue(&slug).and_then(|venue| venue.network.as_deref()),
@@ -275,8 +276,10 @@ pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Res
         building_capacity: definition.building_capacity,
         exits_scanned: definition.exits_scanned,
         void_minutes: definition.void_minutes,
-        opening: definition.opening.iter().map(hours).collect(),
-        closed: definition.closed.iter().map(ToString::to_string).collect(),
+        opening: OpeningHours::list(&definition.opening),
+        special_days: OpeningHours::list(&definition.special_days),
+        closed: coming.closed,
+        coming_hours: coming.hours,
         products: definition
             .products
             .iter()
@@ -296,9 +299,10 @@ pub(crate) async fn get(call: Call, PathParams(slug): PathParams<String>) -> Res
         seller: definition.seller.as_ref().map(Seller::from),
         as_of: as_of(&catalogue),
     };
+    let today = coming.today.map(|day| format!("-{day}")).unwrap_or_default();
     let tag = match texts.language {
-        Some(language) => format!("\"{:016x}-{language}\"", catalogue.revision),
-        None => format!("\"{:016x}\"", catalogue.revision),
+        Some(language) => format!("\"{:016x}-{language}{today}\"", catalogue.revision),
+        None => format!("\"{:016x}{today}\"", catalogue.revision),
     };
     let response = json_with_weak_etag(&call, &tag, &venue);
     Ok(localizer.add_headers(response))
@@ -313,7 +317,12 @@ pub async fn venue_catalogue(call: &Call, slug: &str) -> Result<Arc<CachedCatalo
         .ok_or_else(|| unknown_venue(slug, "{venue}"))
 }
 
-fn entry(definition: &VenueDefinition, network: Option<&str>, localizer: &mut Localizer) -> VenueEntry {
+fn entry(
+    definition: &VenueDefinition,
+    network: Option<&str>,
+    localizer: &mut Localizer,
+    coming: ComingDays,
+) -> VenueEntry {
     let texts = localizer.texts(&definition.language, &definition.name, &definition.texts);
     VenueEntry {
         id: definition.slug.clone(),
@@ -325,8 +334,10 @@ fn entry(definition: &VenueDefinition, network: Option<&str>, localizer: &mut Lo
         time_zone: definition.time_zone.clone(),
         currency: definition.currency.clone(),
         currency_digits: definition.currency_digits,
-        opening: definition.opening.iter().map(hours).collect(),
-        closed: definition.closed.iter().map(ToString::to_string).collect(),
+        opening: OpeningHours::list(&definition.opening),
+        special_days: OpeningHours::list(&definition.special_days),
+        closed: coming.closed,
+        coming_hours: coming.hours,
         network_name: definition.storefront.network_name.clone(),
         theme: definition.storefront.theme.as_ref().map(Theme::from),
         links: Links::of(&definition.storefront.links),
@@ -335,20 +346,6 @@ fn entry(definition: &VenueDefinition, network: Option<&str>, localizer: &mut Lo
 
 pub(crate) fn as_of(catalogue: &CachedCatalogue) -> AsOf {
     AsOf::new(catalogue.shard, catalogue.index, None)
-}
-
-fn hours(opening: &Opening) -> OpeningHours {
-    let time = |minute: u16| format!("{:02}:{:02}", minute / 60, minute % 60);
-    let days = DAYS
-        .iter()
-        .enumerate()
-        .filter(|(n, _)| opening.days >> n & 1 == 1)
-        .map(|(_, day)| *day);
-    OpeningHours {
-        days: days.collect(),
-        from: time(opening.from_minute),
-        to: time(opening.to_minute),
-    }
 }
 
 /// The legal person that sells.
@@ -388,24 +385,5 @@ impl<'a> From<&'a rotunda_booking::catalogue::Seller> for Seller<'a> {
             tax_note: seller.tax_note.as_deref(),
             certified_till: seller.certified_till,
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn opening_hours_are_shown_as_in_the_catalogue_file() {
-        let opening = Opening {
-            days: 0b011_0000,
-            from_minute: 600,
-            to_minute: 1440,
-        };
-        let hours = hours(&opening);
-        assert_eq!(
-            (hours.days, hours.from.as_str(), hours.to.as_str()),
-            (vec!["fri", "sat"], "10:00", "24:00")
-        );
     }
 }

@@ -13,7 +13,9 @@ use crate::response::Caching;
 pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     let language = visit.language;
     let venue = visit.venue(visit.route.parameter("venue")).await?;
-    let products = visit.products(&venue.id).await?;
+    let today = opening::service_day(&venue, venue.local(visit.now).datetime());
+    let mut products = visit.products(&venue.id).await?;
+    products.retain(|product| !opening::has_ended(product, today));
     let goods = visit.goods(&venue.id).await?;
     let (later, on_sale): (Vec<_>, Vec<_>) = products
         .iter()
@@ -48,7 +50,7 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
         (gift_card::section(visit, &venue, &goods))
         section {
             h2 { (t!(language, "opening-hours")) }
-            (opening::table(language, &venue))
+            (opening::table(language, &venue, today))
         }
         @if let Some(address) = &venue.address {
             section {
@@ -83,6 +85,7 @@ fn label(visit: &Visit<'_>, venue: &Venue, product: &Product) -> Markup {
                 strong { (price.unwrap_or_default()) } " "
                 small {
                     @if let Some(text) = &product.description { (catalogue_text(language, text, tag)) " " }
+                    @if let Some(dates) = opening::dates_of(language, product) { (dates) " " }
                     @if let Some(when) = &begins { (t!(language, "on-sale-from", when = when)) }
                 }
             }

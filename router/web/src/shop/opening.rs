@@ -5,7 +5,7 @@ use jiff::civil::{Date, DateTime, Time, Weekday};
 use maud::{Markup, html};
 use rotunda_languages::{Language, t};
 
-use crate::model::Venue;
+use crate::model::{Parsed, Product, Venue};
 
 const DAY_MINUTES: i64 = 24 * 60;
 const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
@@ -22,13 +22,29 @@ fn time_of(minutes: i64) -> Time {
     Time::midnight().wrapping_add(minutes.minutes())
 }
 
-fn hours_on(venue: &Venue, weekday: Weekday) -> Vec<Hours> {
+fn weekly_hours(venue: &Venue, weekday: Weekday) -> Vec<Hours> {
     let name = WEEKDAYS[weekday.to_monday_zero_offset() as usize];
     let openings = venue
         .opening
         .iter()
         .filter(|opening| opening.days.iter().any(|day| day == name));
-    let hours = openings.filter_map(|opening| Some((minutes(&opening.from)?, minutes(&opening.to)?)));
+    sorted_hours(openings.map(|opening| (&opening.from, &opening.to)))
+}
+
+/// The hours of a service day; none if the museum is closed then.
+fn hours_on(venue: &Venue, date: Date) -> Vec<Hours> {
+    match &venue.coming_hours {
+        Some(coming) => {
+            let of_day = coming.iter().filter(|hours| hours.day.0 == date);
+            sorted_hours(of_day.map(|hours| (&hours.from, &hours.to)))
+        }
+        None if venue.closed.contains(&Parsed(date)) => Vec::new(),
+        None => weekly_hours(venue, date.weekday()),
+    }
+}
+
+fn sorted_hours<'a>(times: impl Iterator<Item = (&'a String, &'a String)>) -> Vec<Hours> {
+    let hours = times.filter_map(|(from, to)| Some((minutes(from)?, minutes(to)?)));
     let mut hours: Vec<Hours> = hours
         .map(|(from, to)| (from, if to <= from { to + DAY_MINUTES } else { to }))
         .collect();
@@ -38,8 +54,7 @@ fn hours_on(venue: &Venue, weekday: Weekday) -> Vec<Hours> {
 
 /// The hours of a service day as local times, if the museum is not closed then.
 fn openings(venue: &Venue, day: Date) -> impl Iterator<Item = (DateTime, DateTime)> {
-    let is_closed = venue.closed.iter().any(|closed| closed.0 == day);
-    let hours = hours_on(venue, day.weekday()).into_iter().filter(move |_| !is_closed);
+    let hours = hours_on(venue, day).into_iter();
     let at = move |minutes: i64| DateTime::from(day).saturating_add(minutes.minutes());
     hours.map(move |(from, to)| (at(from), at(to)))
 }
@@ -80,11 +95,56 @@ pub(super) fn state(language: &Language, venue: &Venue, now: DateTime) -> String
     .into_owned()
 }
 
+/// The first and last day of an element of a product's `dates`; `None` if it recurs.
+fn span(dates: &str) -> Option<(Date, Date)> {
+    let (first, last) = dates.split_once("..").unwrap_or((dates, dates));
+    Some((first.parse().ok()?, last.parse().ok()?))
+}
+
+/// Whether all dates of a product are past, as after an exhibition.
+pub(super) fn has_ended(product: &Product, today: Date) -> bool {
+    let is_past = |dates: &String| span(dates).is_some_and(|(_, last)| last < today);
+    !product.dates.is_empty() && product.dates.iter().all(is_past)
+}
+
+/// The dates of a product, if they are one day or one span.
+pub(super) fn dates_of(language: &Language, product: &Product) -> Option<String> {
+    let [only] = &product.dates[..] else { return None };
+    let (first, last) = span(only)?;
+    let (from, to) = (language.date(first), language.date(last));
+    Some(if first == last {
+        from
+    } else {
+        format!("{from} – {to}")
+    })
+}
+
+/// The museum's hours. If they depend on the date, no week is the usual one, so these are the seven days from `today`.
+pub(super) fn table(language: &Language, venue: &Venue, today: Date) -> Markup {
+    let coming = today.series(1.day()).take(7);
+    let rows = match venue.coming_hours.is_none() {
+        true => week(language, venue),
+        false => coming.map(|date| (language.day(date), hours_on(venue, date))).collect(),
+    };
+    let hours_text = |&(from, to): &Hours| match to - from {
+        DAY_MINUTES => t!(language, "all-day").into_owned(),
+        _ => format!("{}–{}", language.time(time_of(from)), language.time(time_of(to))),
+    };
+    html! {
+        dl.facts {
+            @for (days, hours) in &rows {
+                dt { (days) }
+                dd { @if hours.is_empty() { (t!(language, "closed-all-day")) } @else { (language.list(hours.iter().map(hours_text))) } }
+            }
+        }
+    }
+}
+
 /// The week's hours. Neighbouring days with the same hours share a row, and closed days come last.
-pub(super) fn table(language: &Language, venue: &Venue) -> Markup {
+fn week(language: &Language, venue: &Venue) -> Vec<(String, Vec<Hours>)> {
     let mut rows: Vec<(Vec<Weekday>, Vec<Hours>)> = Vec::new();
     for weekday in language.first_weekday.cycle_forward().take(7) {
-        let hours = hours_on(venue, weekday);
+        let hours = weekly_hours(venue, weekday);
         match rows.last_mut() {
             Some((days, same)) if *same == hours => days.push(weekday),
             _ => rows.push((vec![weekday], hours)),
@@ -98,18 +158,9 @@ pub(super) fn table(language: &Language, venue: &Venue) -> Markup {
         }
         _ => language.list(days.iter().map(|day| language.weekday(*day))),
     };
-    let hours_text = |&(from, to): &Hours| match to - from {
-        DAY_MINUTES => t!(language, "all-day").into_owned(),
-        _ => format!("{}–{}", language.time(time_of(from)), language.time(time_of(to))),
-    };
-    html! {
-        dl.facts {
-            @for (days, hours) in &rows {
-                dt { (days_text(days)) }
-                dd { @if hours.is_empty() { (t!(language, "closed-all-day")) } @else { (language.list(hours.iter().map(hours_text))) } }
-            }
-        }
-    }
+    rows.into_iter()
+        .map(|(days, hours)| (days_text(&days), hours))
+        .collect()
 }
 
 #[cfg(test)]
@@ -118,7 +169,7 @@ mod tests {
     use rotunda_languages::LANGUAGES;
 
     use super::*;
-    use crate::model::{Opening, Parsed};
+    use crate::model::Opening;
 
     fn venue(days: &[&str], from: &str, to: &str) -> Venue {
         let days = days.iter().map(|day| (*day).to_owned()).collect();

@@ -38,6 +38,8 @@ pub(super) fn definition(building: u32, guides: Option<u32>) -> VenueDefinition 
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),
@@ -62,6 +64,7 @@ pub(super) fn definition(building: u32, guides: Option<u32>) -> VenueDefinition 
             re_entry: false,
             early_entry_minutes: 15,
             pricing: Default::default(),
+            schedule: Default::default(),
             units: vec![unit("adult", 100, 1)],
         }],
     }

@@ -98,6 +98,7 @@ fn definition(venue: VenueNo) -> VenueDefinition {
         re_entry: false,
         early_entry_minutes: 15,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: vec![unit],
     };
     VenueDefinition {
@@ -115,6 +116,8 @@ fn definition(venue: VenueNo) -> VenueDefinition {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Checkout {
             payment_required: true,

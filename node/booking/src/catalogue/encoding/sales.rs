@@ -105,6 +105,7 @@ fn read_rule(reader: &mut Reader<'_>) -> Result<PriceRule, CatalogueDecodeError>
         max_days_ahead: reader.option_u32()?,
         min_sold_basis_points: reader.option_u32()?,
         basis_points: i32::from_le_bytes(reader.array("price rule")?),
+        ..PriceRule::always(0)
     })
 }
 

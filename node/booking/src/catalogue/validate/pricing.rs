@@ -1,7 +1,7 @@
 //! Validates a product's tax rate, its price rules, and the floors and ceilings of its units.
 
-use super::fields::Report;
-use super::opening::{minute_of_day, weekdays};
+use super::fields::{Report, pointer_segment};
+use super::opening::{dates, minute_of_day, weekdays};
 use super::texts::texts;
 use crate::catalogue::bounds::{
     DEFAULT_BOOK_AHEAD_DAYS, MAX_BOOK_AHEAD_DAYS, MAX_PRICE_RULES, MAX_UNITS, PRICE_RULE_BASIS_POINTS,
@@ -64,14 +64,6 @@ fn rule(
         rule.min_sold_basis_points,
         1..=9_999,
     );
-    if rule.basis_points == 0 || !PRICE_RULE_BASIS_POINTS.contains(&rule.basis_points) {
-        let (min, max) = (PRICE_RULE_BASIS_POINTS.start(), PRICE_RULE_BASIS_POINTS.end());
-        let detail = format!(
-            "{} is no change of a price; use {min} to {max} except 0, such as -1000 for 10 % less",
-            rule.basis_points
-        );
-        report.add(format!("{at}/basis_points"), detail);
-    }
     PriceRule {
         name: rule.name.clone(),
         texts,
@@ -83,8 +75,89 @@ fn rule(
         min_days_ahead,
         max_days_ahead,
         min_sold_basis_points,
-        basis_points: i32::try_from(rule.basis_points).unwrap_or_default(),
+        dates: dates(at, rule.dates.as_deref(), report),
+        units: units(at, rule, product, report),
+        basis_points: change(at, rule, report),
+        prices: prices(at, rule, product, report),
     }
+}
+
+/// The rule's change in basis points; 0 if it sets prices.
+fn change(at: &str, rule: &PriceRuleDescription, report: &mut Report) -> i32 {
+    let at = format!("{at}/basis_points");
+    match (rule.basis_points, rule.prices.is_empty()) {
+        (None, false) => {}
+        (None, true) => report.add(
+            at,
+            "is missing; a rule needs basis_points, such as -1000 for 10 % less, or prices",
+        ),
+        (Some(_), false) => report.add(
+            at,
+            "a rule has either basis_points or prices; remove one, or write two rules",
+        ),
+        (Some(change), true) if change == 0 || !PRICE_RULE_BASIS_POINTS.contains(&change) => {
+            let (min, max) = (PRICE_RULE_BASIS_POINTS.start(), PRICE_RULE_BASIS_POINTS.end());
+            let detail =
+                format!("{change} is no change of a price; use {min} to {max} except 0, such as -1000 for 10 % less");
+            report.add(at, detail);
+        }
+        (Some(change), true) => return i32::try_from(change).unwrap_or_default(),
+    }
+    0
+}
+
+fn find_unit<'a>(
+    at: &str,
+    id: &str,
+    product: &'a ProductDescription,
+    report: &mut Report,
+) -> Option<&'a UnitDescription> {
+    let found = product.units.iter().take(MAX_UNITS).find(|unit| unit.id == id);
+    if found.is_none() {
+        report.add(at, format!("this product has no unit {id:?}; name one of its units"));
+    }
+    found
+}
+
+fn units(at: &str, rule: &PriceRuleDescription, product: &ProductDescription, report: &mut Report) -> Vec<String> {
+    let (at, Some(units)) = (format!("{at}/units"), &rule.units) else {
+        return Vec::new();
+    };
+    if units.is_empty() {
+        report.add(
+            &at,
+            "is empty; list at least one unit, or remove the field for all units",
+        );
+    } else if !rule.prices.is_empty() {
+        report.add(&at, "has no effect, because prices names its own units; remove it");
+    }
+    report.at_most(&at, units.len(), MAX_UNITS, "units");
+    for (index, id) in units.iter().take(MAX_UNITS).enumerate() {
+        find_unit(&format!("{at}/{index}"), id, product, report);
+    }
+    units.clone()
+}
+
+fn prices(
+    at: &str,
+    rule: &PriceRuleDescription,
+    product: &ProductDescription,
+    report: &mut Report,
+) -> Vec<(String, i64)> {
+    report.at_most(format!("{at}/prices"), rule.prices.len(), MAX_UNITS, "prices");
+    for (id, &price) in rule.prices.iter().take(MAX_UNITS) {
+        let at = format!("{at}/prices/{}", pointer_segment(id));
+        let unit = find_unit(&at, id, product, report);
+        if let Some(unit) = unit.filter(|_| report.amount(&at, price, 0) && price > 0)
+            && !(unit.min_price.unwrap_or(0)..=unit.max_price.unwrap_or(price)).contains(&price)
+        {
+            report.add(
+                at,
+                format!("{price} is outside of the unit's min_price and max_price; change one of them"),
+            );
+        }
+    }
+    rule.prices.clone().into_iter().collect()
 }
 
 /// Returns the rule's times of day, in minutes after midnight.

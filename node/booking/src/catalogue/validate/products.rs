@@ -5,9 +5,9 @@ use super::fields::Report;
 use super::texts::texts;
 use crate::calendar::zone::{LocalTimeMeaning, Zone};
 use crate::catalogue::bounds::{
-    DEFAULT_BOOK_AHEAD_DAYS, DEFAULT_CUTOFF_MINUTES, DEFAULT_EARLY_ENTRY_MINUTES, GRID_MINUTES, MAX_AGE,
-    MAX_BOOK_AHEAD_DAYS, MAX_CAPACITY, MAX_CUTOFF_MINUTES, MAX_GUIDES, MAX_HOLD_MINUTES, MAX_PAX, MAX_PRICE,
-    MAX_SPAN_MINUTES, MAX_UNITS, MAX_UNITS_PER_BOOKING,
+    DEFAULT_BOOK_AHEAD_DAYS, DEFAULT_CUTOFF_MINUTES, DEFAULT_EARLY_ENTRY_MINUTES, DEFAULT_START_SLOT_MINUTES,
+    GRID_MINUTES, MAX_AGE, MAX_BOOK_AHEAD_DAYS, MAX_CAPACITY, MAX_CUTOFF_MINUTES, MAX_GUIDES, MAX_HOLD_MINUTES,
+    MAX_PAX, MAX_PRICE, MAX_SPAN_MINUTES, MAX_UNITS, MAX_UNITS_PER_BOOKING,
 };
 use crate::catalogue::{ProductDefinition, ProductDescription, ProductKind, UnitDefinition, UnitDescription};
 use crate::time::{self, Timestamp};
@@ -114,6 +114,7 @@ pub(super) fn product(
         re_entry: product.re_entry.unwrap_or(false),
         early_entry_minutes: early_entry_minutes.unwrap_or(DEFAULT_EARLY_ENTRY_MINUTES),
         pricing: super::pricing::pricing(at, product, language, report),
+        schedule: super::schedule::schedule(at, product, report),
         units,
     }
 }
@@ -136,8 +137,12 @@ fn times_and_capacity(
     kind: Option<ProductKind>,
     report: &mut Report,
 ) -> (u32, u32, u32) {
+    let has_starts = !product.starts.is_empty() && kind != Some(ProductKind::Day);
+    let slot_minutes = product
+        .slot_minutes
+        .or(has_starts.then_some(DEFAULT_START_SLOT_MINUTES));
     let slots = [
-        ("slot_minutes", product.slot_minutes, GRID_MINUTES..=MAX_SPAN_MINUTES),
+        ("slot_minutes", slot_minutes, GRID_MINUTES..=MAX_SPAN_MINUTES),
         ("visit_minutes", product.visit_minutes, GRID_MINUTES..=MAX_SPAN_MINUTES),
         ("capacity_per_slot", product.capacity_per_slot, 1..=MAX_CAPACITY),
     ];

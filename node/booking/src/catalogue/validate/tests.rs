@@ -67,7 +67,8 @@ fn day_pass(id: &str) -> ProductDescription {
 
 fn opening(days: &[&str], from: &str, to: &str) -> OpeningDescription {
     OpeningDescription {
-        days: days.iter().map(|day| (*day).to_owned()).collect(),
+        dates: None,
+        days: Some(days.iter().map(|day| (*day).to_owned()).collect()),
         from: from.into(),
         to: to.into(),
     }
@@ -189,7 +190,8 @@ fn a_valid_network_has_its_defaults_filled_in() {
         Opening {
             days: 0b011_0000,
             from_minute: 600,
-            to_minute: 60
+            to_minute: 60,
+            dates: Default::default(),
         }
     );
     let [general, tour, pass] = &venue.products[..] else {

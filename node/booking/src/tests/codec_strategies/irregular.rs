@@ -237,6 +237,7 @@ fn product() -> impl Strategy<Value = ProductDefinition> {
                 re_entry: false,
                 early_entry_minutes: 15,
                 pricing: Default::default(),
+                schedule: Default::default(),
                 units,
             },
         )
@@ -247,6 +248,7 @@ fn venue() -> impl Strategy<Value = VenueDefinition> {
         days,
         from_minute,
         to_minute,
+        dates: Default::default(),
     });
     let lists = (
         prop::collection::vec(opening, 0..3),
@@ -282,6 +284,8 @@ fn venue() -> impl Strategy<Value = VenueDefinition> {
             void_minutes: 15,
             goods: Vec::new(),
             seller: None,
+            special_days: Vec::new(),
+            closed_dates: Default::default(),
             storefront: Default::default(),
             checkout,
             opening,

@@ -59,6 +59,7 @@ fn product(slug: &str, kind: ProductKind, guides: Option<u32>, price: i64) -> Pr
         re_entry: guides.is_some(),
         early_entry_minutes: EARLY,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: vec![
             unit("adult", price, 1),
             unit("child", 0, 1),
@@ -116,12 +117,15 @@ fn plain_definition(variant: u8) -> VenueDefinition {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: vec![Opening {
             days: 127,
             from_minute: 600,
             to_minute: 1080,
+            dates: Default::default(),
         }],
         closed: Vec::new(),
         products: vec![

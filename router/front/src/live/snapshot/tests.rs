@@ -29,7 +29,7 @@ fn slot(day: ServiceDay, hour: i64, vacancies: u32) -> SlotView {
     }
 }
 
-fn catalogue(revision: u64) -> VenueCatalogue {
+pub(crate) fn catalogue(revision: u64) -> VenueCatalogue {
     let product = ProductDefinition {
         slug: "general".to_owned(),
         name: "General".to_owned(),
@@ -50,6 +50,7 @@ fn catalogue(revision: u64) -> VenueCatalogue {
         re_entry: false,
         early_entry_minutes: 0,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: Vec::new(),
     };
     VenueCatalogue {
@@ -70,6 +71,8 @@ fn catalogue(revision: u64) -> VenueCatalogue {
             void_minutes: 15,
             goods: Vec::new(),
             seller: None,
+            special_days: Vec::new(),
+            closed_dates: Default::default(),
             storefront: Default::default(),
             checkout: Default::default(),
             opening: Vec::new(),

@@ -89,6 +89,39 @@ mod tests {
         assert_eq!(tides.products[0].units[2].accompanied_by, ["adult", "senior", "member"]);
     }
 
+    /// Each recipe is a part of the venue or of the product in the manual's first catalogue.
+    #[test]
+    fn recipes_of_the_manual_are_valid() {
+        let manual = include_str!("../../../../../docs/catalogue.md");
+        let blocks = |text: &'static str| {
+            text.split("```yaml\n")
+                .skip(1)
+                .map(|rest| rest.split("```").next().unwrap())
+        };
+        let first: serde_json::Value = serde_saphyr::from_str(blocks(manual).next().unwrap()).unwrap();
+        let recipes = manual
+            .split("\n## ")
+            .find(|section| section.starts_with("Recipes"))
+            .unwrap();
+        assert!(blocks(recipes).count() > 5);
+        for recipe in blocks(recipes) {
+            let mut file = first.clone();
+            let part = if recipe.starts_with("# In a product") {
+                "/venues/0/products/0"
+            } else {
+                "/venues/0"
+            };
+            let fields: serde_json::Map<_, _> = serde_saphyr::from_str(recipe).unwrap();
+            file.pointer_mut(part).unwrap().as_object_mut().unwrap().extend(fields);
+            let description = parse(file.to_string().as_bytes()).unwrap();
+            assert_eq!(
+                rotunda_booking::catalogue::validate(&description).err(),
+                None,
+                "{recipe}"
+            );
+        }
+    }
+
     #[test]
     fn malformed_yaml_error_has_a_line() {
         for broken in [

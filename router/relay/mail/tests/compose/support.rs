@@ -68,6 +68,7 @@ pub(crate) fn tides() -> VenueDefinition {
         re_entry: false,
         early_entry_minutes: 0,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: vec![unit("adult", 1_400), unit("child", 700)],
     });
     venue

@@ -88,6 +88,7 @@ fn definition(slug: &str) -> VenueDefinition {
         re_entry: false,
         early_entry_minutes: 15,
         pricing: Default::default(),
+        schedule: Default::default(),
         units: vec![adult],
     };
     VenueDefinition {
@@ -105,6 +106,8 @@ fn definition(slug: &str) -> VenueDefinition {
         void_minutes: 15,
         goods: Vec::new(),
         seller: None,
+        special_days: Vec::new(),
+        closed_dates: Default::default(),
         storefront: Default::default(),
         checkout: Default::default(),
         opening: Vec::new(),

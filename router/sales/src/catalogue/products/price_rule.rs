@@ -1,15 +1,16 @@
 //! A product's price rule as the API shows it, with the fields of the catalogue file.
 
-use rotunda_booking::catalogue::{self, EVERY_DAY, VenueDefinition};
+use std::collections::BTreeMap;
+
+use rotunda_booking::catalogue::{self, EVERY_DAY, VenueDefinition, clock_time, weekday_names};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Localizer;
+use crate::views::Money;
 
-const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
-
-/// Raises or lowers the prices of the slots that meet all its conditions. A missing condition always holds. Dates and
-/// times are those of the slot's start, in the venue's time.
+/// Sets, raises or lowers the prices of the slots that meet all its conditions. A missing condition always holds. Dates
+/// and times are those of the slot's start, in the venue's time.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct PriceRule<'a> {
     /// Name, in the chosen language, if the catalogue has one.
@@ -44,29 +45,41 @@ pub(crate) struct PriceRule<'a> {
     /// At least this share of the slot's places is confirmed, in hundredths of a percent.
     #[serde(skip_serializing_if = "Option::is_none")]
     min_sold_basis_points: Option<u32>,
-    /// The change, in hundredths of a percent of each unit's `price`.
+    /// The change, in hundredths of a percent of each unit's `price`; 0 if the rule has `prices`.
     #[schema(example = -1000)]
     basis_points: i32,
+    /// The slot starts on one of these days, in the notation of the catalogue file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(example = json!(["first sun"]))]
+    dates: Vec<String>,
+    /// Ids of the units whose prices `basis_points` changes; missing for all.
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    units: &'a [String],
+    /// Prices that replace those of the units, by unit id. The last matching rule counts.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    prices: BTreeMap<String, Money<'static>>,
 }
 
 impl<'a> PriceRule<'a> {
     pub(super) fn new(venue: &'a VenueDefinition, rule: &'a catalogue::PriceRule, localizer: &mut Localizer) -> Self {
         let texts = rule.name.as_ref();
         let texts = texts.map(|name| localizer.texts(&venue.language, name, &rule.texts));
-        let days = (0..).zip(WEEKDAYS).filter(|(bit, _)| rule.days >> bit & 1 == 1);
-        let clock = |minute: u16| format!("{:02}:{:02}", minute / 60, minute % 60);
+        let price = |(unit, price): &(String, i64)| (unit.clone(), Money::owned(*price, &venue.currency));
         Self {
             name: texts.map(|texts| texts.name),
             language: texts.and_then(|texts| texts.language),
-            days: (rule.days != EVERY_DAY).then(|| days.map(|(_, day)| day).collect()),
-            from: (rule.from_minute != 0).then(|| clock(rule.from_minute)),
-            to: (rule.to_minute != 1_440).then(|| clock(rule.to_minute)),
+            days: (rule.days != EVERY_DAY).then(|| weekday_names(rule.days)),
+            from: (rule.from_minute != 0).then(|| clock_time(rule.from_minute)),
+            to: (rule.to_minute != 1_440).then(|| clock_time(rule.to_minute)),
             first_day: rule.first_day.map(|day| day.to_string()),
             last_day: rule.last_day.map(|day| day.to_string()),
             min_days_ahead: rule.min_days_ahead,
             max_days_ahead: rule.max_days_ahead,
             min_sold_basis_points: rule.min_sold_basis_points,
             basis_points: rule.basis_points,
+            dates: rule.dates.texts(),
+            units: &rule.units,
+            prices: rule.prices.iter().map(price).collect(),
         }
     }
 }

@@ -1,7 +1,7 @@
 /** The fields of a catalogue file: their labels, which are the texts `field_...`, and their kinds and limits. */
 import { KINDS } from './kinds.js';
 import { localName } from './museum.js';
-import { listOf, nameOfUnit, percent, text, word } from './words.js';
+import { listOf, money, nameOfUnit, percent, text, word } from './words.js';
 
 /** @typedef {import('./types.js').Part} Part */
 
@@ -18,6 +18,9 @@ const FIELDS = {
   days: { kind: 'days' },
   from: { kind: 'time' },
   to: { kind: 'time' },
+  at: { kind: 'times', required: true, hint: 'startsHint' },
+  dates: { kind: 'dates' },
+  closed: { kind: 'dates' },
 
   slot_minutes: { kind: 'whole', required: true, min: 1 },
   visit_minutes: { kind: 'whole', required: true, min: 1 },
@@ -30,6 +33,7 @@ const FIELDS = {
   on_sale: { kind: 'moment' },
   last_entry_before_close_minutes: { kind: 'whole' },
   early_entry_minutes: { kind: 'whole' },
+  late_entry_minutes: { kind: 'whole' },
   hold_minutes: { kind: 'whole', min: 1 },
   min_units_per_booking: { kind: 'whole', min: 1 },
   max_units_per_booking: { kind: 'whole', min: 1 },
@@ -71,10 +75,12 @@ export const fieldOf = (key) => ({ label: word('field', key), ...FIELDS[key] });
  * A price rule's change and conditions, or a row of opening hours, in one line.
  * @param {Part} row
  */
-export function summary({ name, translations, basis_points: change, days, from, to, ...conditions }) {
+export function summary({ name, translations, basis_points: change, prices = {}, days, from, to, ...conditions }) {
+  const set = Object.entries(prices).filter(([, price]) => price !== undefined);
   const others = Object.entries(conditions).filter(([, value]) => value !== undefined);
   const parts = [
-    change !== undefined && `${localName({ name, translations })} ${percent(change, true)}`.trim(),
+    `${localName({ name, translations })} ${change === undefined ? '' : percent(change, true)}`.trim(),
+    listOf(set.map(([unit, price]) => `${unit} ${money(price)}`)),
     days && showValue('days', days),
     (from || to) && `${from ?? '00:00'}–${to ?? '24:00'}`,
     ...others.map(([key, value]) => `${word('field', key)}: ${showValue(key, value)}`),

@@ -128,18 +128,23 @@ export class Form {
     );
   }
 
+  /** @param {() => unknown} content Draws the fields, which replace those of the last drawing. */
+  draw(content) {
+    this.#drawn.clear();
+    return content();
+  }
+
   /**
    * @param {() => unknown} content Draws the fields.
    * @param {() => unknown} onSubmit Called only if every field can be read.
    */
   view(content, onSubmit, className = 'panel') {
-    this.#drawn.clear();
     const submit = (/** @type {Event} */ event) => {
       event.preventDefault();
       if (this.isReadable) onSubmit();
       else this.showProblems();
     };
-    return html`<form id=${this.name} class=${className} novalidate autocomplete="off" onSubmit=${submit}>${content()}</form>`;
+    return html`<form id=${this.name} class=${className} novalidate autocomplete="off" onSubmit=${submit}>${this.draw(content)}</form>`;
   }
 
   /**
@@ -159,6 +164,19 @@ export class Form {
   }
 
   /**
+   * Counts a property among the drawn fields, and returns the problem that it should show.
+   * @param {Part} owner
+   * @param {string} key
+   * @param {Field} field
+   */
+  problem(owner, key, field) {
+    const pointer = `${pointerTo(this.values, owner)}/${key}`;
+    const own = this.#problemOf(owner, key, field);
+    this.#drawn.set(pointer, Boolean(own));
+    return ((this.#wasSubmitted || this.#inputs.get(owner)?.[key]?.isLeft) && own) || this.#refusals.get(pointer);
+  }
+
+  /**
    * @param {Part} owner
    * @param {string} key
    * @param {Field} field
@@ -167,14 +185,11 @@ export class Form {
     const { kind = 'text', label, hint, required, min = 0, options, fallback } = field;
     /** @type {import('./types.js').Kind} */
     const { input, read = (typed) => typed, edit = String } = KINDS[kind];
-    const pointer = `${pointerTo(this.values, owner)}/${key}`;
     const id = this.idOf(owner, key);
     const inputs = this.#inputs.get(owner) ?? {};
     this.#inputs.set(owner, inputs);
     const value = owner[key] ?? fallback;
-    const own = this.#problemOf(owner, key, field);
-    this.#drawn.set(pointer, Boolean(own));
-    const problem = ((this.#wasSubmitted || inputs[key]?.isLeft) && own) || this.#refusals.get(pointer);
+    const problem = this.problem(owner, key, field);
     const original = this.originals.get(owner);
     const isChanged = original && JSON.stringify(original[key] ?? fallback) !== JSON.stringify(value);
     const notes =
@@ -220,7 +235,7 @@ export class Form {
     const onBlur = () => {
       if (inputs[key]) inputs[key].isLeft = true;
       // Later, because a browser also reports the loss of focus while preact removes the field.
-      if (own) queueMicrotask(redraw);
+      if (this.#problemOf(owner, key, field)) queueMicrotask(redraw);
     };
     const properties = {
       ...common,

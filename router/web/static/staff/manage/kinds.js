@@ -1,6 +1,7 @@
 /** The kinds of values in forms: how each is typed, read and shown. `read` returns nothing for what it cannot read. */
 import { asciiDigits, digitsOf, formatAmount, parseAmount } from '../office/money.js';
 import { locale } from '../texts.js';
+import { datesInWords } from './dates.js';
 import { museum, validDay } from './museum.js';
 import { count, listOf, money, percent, text, weekdayName, when } from './words.js';
 
@@ -80,6 +81,20 @@ export const KINDS = {
   percent: percentage(2),
   taxRate: percentage(4),
   time: { input: { dir: 'ltr' }, read: readTime, wrong: 'wrongTime' },
+  times: {
+    input: { dir: 'ltr' },
+    read(typed) {
+      const all = typed
+        .split(/[\s,;؛،、]+/)
+        .filter(Boolean)
+        .map(readTime);
+      return all.includes(undefined) ? undefined : all;
+    },
+    edit: (all) => all.join(' '),
+    show: listOf,
+    wrong: 'wrongTime',
+  },
+  dates: { show: (all) => all.map(datesInWords).join('; ') || text('notSet') },
   date: { input: { type: 'date' }, read: validDay, show: (day) => when(day, 'date'), wrong: 'wrongDate' },
   moment: { input: { type: 'datetime-local' }, show: (at) => `${when(at.slice(0, 10), 'date')} ${at.slice(11)}` },
   check: { show: (isOn) => text(isOn ? 'yes' : 'no') },

@@ -67,6 +67,8 @@ const STYLES = {
   long: { weekday: 'long', day: 'numeric', month: 'long' },
   date: { day: 'numeric', month: 'short', year: 'numeric' },
   month: { month: 'long', year: 'numeric' },
+  monthName: { month: 'long' },
+  dayOfYear: { day: 'numeric', month: 'long' },
   weekday: { weekday: 'short' },
   letter: { weekday: 'narrow' },
   both: { weekday: 'short', day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' },

@@ -5,13 +5,13 @@ use super::*;
 #[test]
 fn an_unknown_weekday_is_refused() {
     venue_finds("/opening/0/days/1", "there is no weekday \"Tuesday\"", |venue| {
-        venue.opening[0].days[1] = "Tuesday".into();
+        venue.opening[0].days.as_mut().unwrap()[1] = "Tuesday".into();
     });
     venue_finds("/opening/0/days/1", "lists mon twice", |venue| {
-        venue.opening[0].days[1] = "mon".into()
+        venue.opening[0].days.as_mut().unwrap()[1] = "mon".into()
     });
     venue_finds("/opening/0/days", "list at least one of mon", |venue| {
-        venue.opening[0].days.clear()
+        venue.opening[0].days = Some(Vec::new())
     });
 }
 

@@ -32,7 +32,7 @@ fn text(text: &str) -> Option<String> {
 fn rule(network: &mut NetworkDescription, product: usize) -> &mut PriceRuleDescription {
     let rules = &mut network.venues[0].products[product].price_rules;
     rules.push(PriceRuleDescription {
-        basis_points: -1_000,
+        basis_points: Some(-1_000),
         ..Default::default()
     });
     rules.last_mut().unwrap()
@@ -87,8 +87,10 @@ fn omitted_conditions_of_a_rule_always_hold() {
 
 #[test]
 fn rules_that_cannot_work_are_refused() {
-    refused("/0/basis_points", "10 % less", |n| rule(n, 0).basis_points = 0);
-    refused("/0/basis_points", "-10000 to", |n| rule(n, 0).basis_points = i64::MIN);
+    refused("/0/basis_points", "10 % less", |n| rule(n, 0).basis_points = Some(0));
+    refused("/0/basis_points", "-10000 to", |n| {
+        rule(n, 0).basis_points = Some(i64::MIN)
+    });
     refused("/0/days", "is empty", |n| rule(n, 0).days = Some(Vec::new()));
     refused("/0/from", "09:30", |n| rule(n, 0).from = text("11h"));
     refused("/0/to", "same time", |n| rule(n, 0).to = text("00:00"));

@@ -4,6 +4,7 @@ import { Editor, freeId } from '../editor.js';
 import { summary } from '../fields.js';
 import { WEEKDAYS, localName, museum } from '../museum.js';
 import { nothing } from '../parts.js';
+import { datesField, timesList } from '../schedule.js';
 import { money, nameOfUnit, t, text, word } from '../words.js';
 
 /** @typedef {import('../types.js').Part} Part */
@@ -19,6 +20,7 @@ const FURTHER = [
   'on_sale',
   'last_entry_before_close_minutes',
   'early_entry_minutes',
+  'late_entry_minutes',
   'hold_minutes',
   'min_units_per_booking',
   'max_units_per_booking',
@@ -34,10 +36,16 @@ const keysOfKind = (kind) =>
  * @param {Part} unit
  * @param {Part[]} rules
  */
-function priceSpan({ price, min_price: floor = 0, max_price: ceiling = Infinity }, rules) {
+function priceSpan({ id, price, min_price: floor = 0, max_price: ceiling = Infinity }, rules) {
+  const own = rules.filter((rule) => rule.units?.includes(id) ?? true);
+  const isFree = own.some(
+    (rule) => rule.prices?.[id] === 0 || (rule.basis_points === -10_000 && (rule.dates || rule.units)),
+  );
   const [low = '', high = ''] = [Math.min, Math.max].map((pick) => {
-    const points = rules.reduce((sum, rule) => sum + pick(0, rule.basis_points ?? 0), 10_000);
-    return money(Math.min(ceiling, Math.max(floor, Math.round((price * points) / 10_000))));
+    const base = pick(price, ...own.map((rule) => rule.prices?.[id] ?? price));
+    const points = own.reduce((sum, rule) => sum + pick(0, rule.basis_points ?? 0), 10_000);
+    const bounded = Math.min(ceiling, Math.max(floor, Math.round((base * points) / 10_000)));
+    return money(isFree && pick === Math.min ? 0 : bounded);
   });
   return t('priceSpan', { low, high });
 }
@@ -55,7 +63,7 @@ function unitRow(unit, editor) {
   const keys = ['name', 'type', 'min_price', 'max_price', 'min_age', 'max_age', 'pax', 'max_quantity', 'description'];
   return html`<li class="unit" key=${unit}>
     ${price}
-    ${rules.length > 0 && unit.price > 0 && html`<p class="faint">${priceSpan(unit, rules)}</p>`}
+    ${rules.some((rule) => (rule.basis_points && unit.price > 0) || rule.prices?.[unit.id] >= 0) && html`<p class="faint">${priceSpan(unit, rules)}</p>`}
     <details>
       <summary><span>${t('moreAbout', { name })}</span></summary>
       ${editor.fields(unit, [...keys, others.length > 0 && 'accompanied_by', 'id_required'], {
@@ -84,9 +92,23 @@ function ruleRow(rule, editor) {
     'last_day',
     'min_sold_basis_points',
   ];
+  /** @type {Part[]} */
+  const units = editor.form.values.units.filter((/** @type {Part} */ unit) => unit.id);
+  const options = units.map((unit) => [unit.id, nameOfUnit(unit)]);
+  const prices = (rule.prices ??= {});
+  const setsPrices = Object.values(prices).some((price) => price !== undefined);
+  const change = !setsPrices || rule.basis_points !== undefined || rule.units;
+  const price = (/** @type {string[]} */ [id = '', name = '']) =>
+    editor.form.field(prices, id, { kind: 'money', label: t('priceInstead', { name }) });
   return html`<li key=${rule}><details>
     <summary>${isolated(summary(rule) || text('newRule'))}</summary>
-    ${editor.fields(rule, ['name', 'basis_points', ...conditions], { days: { fallback: WEEKDAYS } })}
+    ${editor.fields(rule, ['name', change && 'basis_points', change && units.length > 1 && 'units'], {
+      basis_points: { required: !setsPrices },
+      units: { kind: 'many', options, label: text('onlyForUnits') },
+    })}
+    ${(setsPrices || rule.basis_points === undefined) && html`<div class="fields">${options.map(price)}</div>`}
+    ${editor.fields(rule, conditions, { days: { fallback: WEEKDAYS } })}
+    ${datesField(editor, rule, 'dates')}
     ${editor.translations(rule, ['name'])}
     ${editor.removeButton('price_rules', rule, 'removeRule')}
   </details></li>`;
@@ -108,6 +130,13 @@ function fields(product, editor) {
     <details>
       <summary>${text('moreSettings')}</summary>
       ${editor.fields(product, further, { tax_basis_points: { hint: 'taxHint' } })}
+    </details>
+    <details>
+      <summary>${text('ownTimes')}</summary>
+      ${nothing('ownTimesHint')}
+      ${datesField(editor, product, 'dates')}
+      ${!product.starts?.length && timesList(editor, 'opening')}
+      ${!product.opening?.length && product.kind !== 'day' && timesList(editor, 'starts')}
     </details>
     ${editor.translations(product, ['name', 'description'])}
     <h2>${t('pricesIn', { currency: museum.catalogue.currency })}</h2>
@@ -137,7 +166,13 @@ function finish(product) {
     const left = unit.accompanied_by?.filter((/** @type {string} */ id) => units.some((other) => other.id === id));
     if (left?.length > 0) unit.accompanied_by = left;
   }
-  if (product.price_rules?.length === 0) delete product.price_rules;
+  const exists = (/** @type {string} */ id) => units.some((unit) => unit.id === id);
+  for (const rule of product.price_rules ?? []) {
+    for (const id of Object.keys(rule.prices ?? {})) if (!exists(id)) delete rule.prices[id];
+    // As above: a rule that is left without units must not apply to all.
+    if (rule.units?.some(exists)) rule.units = rule.units.filter(exists);
+  }
+  for (const list of ['price_rules', 'opening', 'starts']) if (product[list]?.length === 0) delete product[list];
   return product;
 }
 

@@ -71,7 +71,7 @@ function attention({ day, people, tours_at_risk: tours }, orders, drawers, dropp
  * @param {(hour: Today['hours'][number]) => unknown} isActive
  */
 function span({ day, hours }, isActive) {
-  const opening = museum.catalogue.opening.filter(({ days }) => days.includes(WEEKDAYS[weekdayOf(day)]));
+  const opening = museum.catalogue.opening.filter(({ days = WEEKDAYS }) => days.includes(WEEKDAYS[weekdayOf(day)]));
   const active = hours.flatMap((hour, at) => (isActive(hour) ? [at] : []));
   const first = Math.min(hours.length - 1, ...active, ...opening.map(({ from }) => parseInt(from)));
   const ends = opening.map(({ from, to }) => (to > from ? Math.ceil(parseFloat(to.replace(':', '.'))) : 24));

@@ -1,6 +1,8 @@
-/** The editor of the museum itself: its texts, capacity, tax rate and opening hours. The calendar closes single days. */
+/** The editor of the museum itself: its texts, capacity, tax rate, opening hours and closed days. */
 import { html } from '../../view.js';
 import { Editor } from '../editor.js';
+import { nothing } from '../parts.js';
+import { datesField, timesList } from '../schedule.js';
 import { text } from '../words.js';
 
 /** @typedef {import('../types.js').Part} Part */
@@ -12,10 +14,6 @@ const REQUIRED = { required: true };
  * @param {Editor} editor
  */
 function fields(venue, editor) {
-  const row = (/** @type {Part} */ hours) => html`<li key=${hours}>
-    ${editor.fields(hours, ['days', 'from', 'to'], { days: REQUIRED, from: REQUIRED, to: REQUIRED })}
-    ${editor.removeButton('opening', hours, 'removeHours')}
-  </li>`;
   const required = { name: REQUIRED, city: REQUIRED, tax_basis_points: REQUIRED };
   return html`
     ${editor.fields(venue, ['name', 'city', 'building_capacity', 'tax_basis_points'], required)}
@@ -25,14 +23,18 @@ function fields(venue, editor) {
     </details>
     ${editor.translations(venue, ['name', 'city', 'description'])}
     <h2>${text('field_opening')}</h2>
-    <ul class="rows hours">${venue.opening.map(row)}</ul>
-    ${editor.addButton('opening', { days: [], from: '10:00', to: '18:00' }, 'days', 'addHours')}`;
+    ${timesList(editor, 'opening')}
+    <h2>${text('field_special_days')}</h2>
+    ${nothing('specialDaysHint')}
+    ${timesList(editor, 'special_days')}
+    ${datesField(editor, venue, 'closed')}`;
 }
 
 export const open = () =>
   new Editor({
     title: () => text('museum'),
     // The other parts have editors of their own, and a change there is no conflict here.
-    pick: ({ products: _, goods: _goods, seller: _seller, closed: _closed, ...venue }) => venue,
+    pick: ({ products: _, goods: _goods, seller: _seller, ...venue }) => venue,
     fields,
+    finish: (venue) => (venue.special_days?.length === 0 ? { ...venue, special_days: undefined } : venue),
   });

@@ -1,0 +1,137 @@
+/** The parts of the editors that say when something takes place: lists of dates, opening hours and start times. */
+import { html } from '../view.js';
+import { WEEKS, datesInWords, monthName, MONTHS } from './dates.js';
+import { Form } from './form.js';
+import { WEEKDAYS, today } from './museum.js';
+import { focusSoon, redraw } from './page.js';
+import { t, text, weekdayName, word } from './words.js';
+
+/**
+ * @typedef {import('./types.js').Part} Part
+ * @typedef {import('./editor.js').Editor} Editor
+ */
+
+const REQUIRED = { required: true };
+/** From Ash Wednesday's week to Corpus Christi. */
+const EASTER_DAYS = Array.from({ length: 112 }, (_, at) => `easter${at > 49 ? '+' : ''}${at - 49 || ''}`);
+
+/**
+ * The dates that are being chosen, by the object whose list gets them.
+ * @type {WeakMap<Part, Form>}
+ */
+const drafts = new WeakMap();
+
+/** @param {Part} draft */
+function written({ kind, first, last = first, week, weekday, month, easter }) {
+  if (kind === 'easter') return easter;
+  if (kind === 'weekday') return `${week} ${weekday}${month ? ` of ${month}` : ''}`;
+  return [...new Set([first, last].map((day) => (kind === 'yearly' ? day.slice(5) : day)))].join('..');
+}
+
+/** @param {Form} draft */
+function draftFields(draft) {
+  const { values } = draft;
+  /** @type {(key: string, label: string, options: string[][]) => unknown} */
+  const select = (key, label, options) => draft.field(values, key, { kind: 'select', label, options });
+  const kinds = ['once', 'yearly', 'weekday', 'easter'].map((kind) => [kind, word('dates', kind)]);
+  const isBefore = (/** @type {string} */ last) => values.kind === 'once' && last < values.first;
+  const check = (/** @type {string} */ last) => (isBefore(last) ? text('lastBeforeFirst') : undefined);
+  const months = [['', text('everyMonth')], ...MONTHS.map((month) => [month, monthName(month)])];
+  const ofKind = {
+    easter: () =>
+      select(
+        'easter',
+        text('whichDay'),
+        EASTER_DAYS.map((day) => [day, datesInWords(day)]),
+      ),
+    weekday: () => [
+      select(
+        'week',
+        text('whichWeek'),
+        WEEKS.map((week) => [week, word('week', week)]),
+      ),
+      select(
+        'weekday',
+        text('whichDay'),
+        WEEKDAYS.map((day) => [day, weekdayName(day)]),
+      ),
+      select('month', text('whichMonth'), months),
+    ],
+  }[/** @type {string} */ (values.kind)];
+  const span = () => [
+    draft.field(values, 'first', { kind: 'date', label: text('field_first_day'), required: true }),
+    draft.field(values, 'last', { kind: 'date', label: text('field_last_day'), check }),
+  ];
+  return [select('kind', text('datesKind'), kinds), (ofKind ?? span)()];
+}
+
+/**
+ * A list of dates in words, and fields to add to it.
+ * @param {Editor} editor
+ * @param {Part} owner
+ * @param {'dates' | 'closed'} key
+ */
+export function datesField({ form }, owner, key, required = false) {
+  const label = word('field', key);
+  const problem = form.problem(owner, key, { label, required });
+  const id = form.idOf(owner, key);
+  const fresh = { kind: key === 'closed' ? 'yearly' : 'once', week: 'first', weekday: 'sun', easter: 'easter' };
+  const draft = drafts.get(owner);
+  /** @type {string[]} */
+  const all = owner[key] ?? [];
+  const set = (/** @type {string[]} */ dates) => {
+    owner[key] = dates.length > 0 || key === 'closed' ? dates : undefined;
+    form.changed();
+    focusSoon(`#${id}`);
+  };
+  const begin = () => {
+    drafts.set(owner, new Form({ ...fresh }, undefined, `${id}-new`));
+    redraw();
+    focusSoon(`#${id}-new-kind`);
+  };
+  const add = () => {
+    if (!draft?.isReadable) return draft?.showProblems();
+    drafts.delete(owner);
+    set([...new Set([...all, written(draft.values)])]);
+  };
+  // Single days that are over stay stored, and would only make the list long.
+  const shown = all.filter((dates) => key !== 'closed' || !/^[\d-]{10}$/.test(dates) || dates >= today());
+  const row = (/** @type {string} */ dates) => html`<li key=${dates}>
+    <button type="button" onClick=${() => set(all.filter((other) => other !== dates))}>
+      <span>${t('removeDates', { dates: datesInWords(dates) })}</span>
+    </button>
+  </li>`;
+  return html`<fieldset class="dates of-${key}">
+    <legend>${label}</legend>
+    ${shown.length > 0 && html`<ul>${shown.map(row)}</ul>`}
+    ${draft && html`<div class="fields">${draft.draw(() => draftFields(draft))}</div>`}
+    <button type="button" id=${id} onClick=${draft ? add : begin}>${text(draft ? 'takeDates' : 'addDates')}</button>
+    ${problem && html`<p class="problem">${problem}</p>`}
+  </fieldset>`;
+}
+
+/**
+ * The rows of a list of hours or start times, and a button for a new one.
+ * @param {Editor} editor
+ * @param {'opening' | 'special_days' | 'starts'} list
+ */
+export function timesList(editor, list) {
+  /** @type {Part[]} */
+  const rows = editor.form.values[list] ?? [];
+  const times = list === 'starts' ? ['at'] : ['from', 'to'];
+  const row = (/** @type {Part} */ hours) => {
+    const days = hours.days ? REQUIRED : { fallback: WEEKDAYS };
+    return html`<li key=${hours}>
+      ${editor.fields(hours, ['days', ...times], { days, from: REQUIRED, to: REQUIRED })}
+      ${datesField(editor, hours, 'dates', list === 'special_days' || !hours.days)}
+      ${editor.removeButton(list, hours, 'removeHours')}
+    </li>`;
+  };
+  const [fresh, label] = /** @type {const} */ ({
+    opening: [{ days: [], from: '10:00', to: '18:00' }, 'addHours'],
+    special_days: [{ from: '10:00', to: '14:00' }, 'addSpecialDay'],
+    starts: [{ days: [] }, 'addStarts'],
+  })[list];
+  return html`${rows.length > 0 && html`<ul class="rows hours">${rows.map(row)}</ul>`}
+    ${editor.addButton(list, fresh, 'days', label)}`;
+}
