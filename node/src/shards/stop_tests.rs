@@ -101,7 +101,11 @@ async fn a_stopped_shard_sends_callers_on_and_is_dropped_and_may_come_back() {
         shards.remove(SHARD).unwrap().stop().await;
         shard.stop().await;
         assert!(shards.rpc_handlers().get(SHARD).is_none());
-        assert!(changes.next().await.is_none());
+        // A stream that is polled while its shard stops names that as its reason.
+        if let Some(last) = changes.next().await {
+            assert!(last.unwrap_err().message().contains("leaving"));
+            assert!(changes.next().await.is_none());
+        }
         assert_eq!(rows.next().await.unwrap().unwrap_err().kind(), ErrorKind::NotFound);
         let proposed = shard.propose(VENUE, operation()).await;
         assert_eq!(rejection_kind(proposed), Some(RejectionKind::NotLeader));
