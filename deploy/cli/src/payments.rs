@@ -31,7 +31,7 @@ use crate::failure::Failure;
 /// Used in place of a cluster's name, which is part of the idempotency keys for the provider: this command has no
 /// cluster.
 const CLUSTER: &str = "rotunda-payments-check";
-/// The test payment is so many times the smallest one of its currency: 10.00 in euros. That is enough after a conversion
+/// The test payment, as a multiple of its currency's minimum: 10.00 in euros. That is enough after a conversion
 /// to the account's currency, and for most methods.
 const TIMES_THE_MINIMUM: i64 = 20;
 /// How long the operator may take to pay.

@@ -99,7 +99,7 @@ pub(crate) enum Table {
     PromoCode = 0x53,
     /// What orders have taken from gift cards and promo codes, by voucher and order.
     Debit = 0x54,
-    /// Parts of a sale that a card has paid beside cash, or that were written off, by booking.
+    /// The card's part of a split payment, and written-off amounts, by booking.
     OtherParts = 0x59,
     /// What credit notes have left of invoices that round their tax once for each rate, by booking.
     TaxBalances = 0x5a,

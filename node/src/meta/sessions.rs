@@ -163,7 +163,7 @@ impl Sessions {
             let mut of_venue: Vec<_> = kept.extract_if(.., |(_, known)| scope(known) == venue).collect();
             // Older versions may have stored more than the limit.
             let excess = (of_venue.len() + 1).saturating_sub(MAX_VENUE_SESSIONS);
-            // A token at its own limit loses one of its own sessions, so that nobody else has to.
+            // A token at its own limit loses one of its own sessions, so that other tokens keep theirs.
             let is_token_full = of_venue.iter().filter(|(_, known)| is_sibling(known)).count() >= most_siblings;
             of_venue.sort_by_key(|(_, known)| {
                 (

@@ -38,7 +38,7 @@ pub enum DatePattern {
         /// 1 is January; `None` for every month.
         month: Option<u8>,
     },
-    /// So many days after Western Easter.
+    /// A day relative to Western Easter Sunday: the offset in days.
     #[wire(3)]
     Easter(i16),
 }

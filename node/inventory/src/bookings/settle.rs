@@ -18,14 +18,14 @@ use crate::rows::RowsError;
 use crate::values::Row;
 use crate::{drawers, owed};
 
-/// What a refund must know beyond the booking's own row, whose layout is frozen. Few bookings have this row.
+/// Amounts that a refund needs, and that the booking's frozen row has no place for. Few bookings have this row.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct OtherParts {
-    /// What a card has paid beside cash.
+    /// The card's part of a split payment.
     pub(crate) by_card: i64,
-    /// What has gone back to that card.
+    /// The amount refunded to that card.
     back_to_card: i64,
-    /// What the buyer has not paid and the venue has written off, less what refunds have taken back.
+    /// The unpaid amount that was written off, less the part that refunds have reversed.
     pub(crate) written_off: i64,
 }
 
@@ -111,8 +111,7 @@ pub(super) fn account_for_rest(
     Ok(Account::Takings)
 }
 
-/// Makes the buyer owe a written-off amount again, as far as `refund` offsets it. So nobody gets back what they never
-/// paid.
+/// Reverses a write-off up to the amount of `refund`, so that a buyer is not refunded money that was never paid.
 pub(super) fn take_back_write_off(
     transaction: &mut Transaction<'_>,
     id: RecordId,

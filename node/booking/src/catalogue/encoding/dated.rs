@@ -1,5 +1,5 @@
 //! What version 10 of the encoding appends: seasons, special days, the products' schedules, and the dates, units and
-//! prices of price rules. Values have their [`Wire`] layouts. Those that extend the items of an earlier list come in
+//! prices of price rules. Values have their `Wire` layouts. Those that extend the items of an earlier list come in
 //! its order, without a count.
 
 use super::{CatalogueDecodeError, Reader};
