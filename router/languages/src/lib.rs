@@ -4,6 +4,7 @@
 pub mod calendar;
 mod formats;
 mod language;
+pub mod terms;
 mod texts;
 mod units;
 

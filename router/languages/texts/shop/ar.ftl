@@ -411,6 +411,37 @@ keep-page = احفظ هذه الصفحة في المفضلة أو اطبعها،
 keep-page-or-find = احفظ هذه الصفحة في المفضلة ودوّن رقم الحجز. بالرقم وبريدك الإلكتروني يمكنك العثور على التذاكر لاحقًا.
 keep-mail = سنرسل إليك التذاكر بالبريد الإلكتروني أيضًا. إن لم تصلك، يمكنك العثور عليها برقم الحجز وعنوان بريدك.
 change-of-plan = تغيير الخطط
+terms-refund-step = الإلغاء { $until }: { $cost }.
+terms-refund-end = لا يمكن الاسترداد بعد ذلك.
+terms-refund-never = لا يمكن إلغاء التذاكر أو استرداد ثمنها.
+terms-change-step = التعديل { $until }: { $cost }.
+terms-change-end = لا يمكن التعديل بعد ذلك.
+terms-change-never = لا يمكن تعديل التذاكر.
+terms-until-start = حتى بدء الزيارة
+terms-until-hours =
+    { $count ->
+        [zero] حتى { $count } ساعة قبل الزيارة
+        [one] حتى ساعة واحدة قبل الزيارة
+        [two] حتى ساعتين قبل الزيارة
+        [few] حتى { $count } ساعات قبل الزيارة
+        [many] حتى { $count } ساعة قبل الزيارة
+       *[other] حتى { $count } ساعة قبل الزيارة
+    }
+terms-until-days =
+    { $count ->
+        [zero] حتى { $count } يوم قبل الزيارة
+        [one] حتى يوم واحد قبل الزيارة
+        [two] حتى يومين قبل الزيارة
+        [few] حتى { $count } أيام قبل الزيارة
+        [many] حتى { $count } يومًا قبل الزيارة
+       *[other] حتى { $count } يوم قبل الزيارة
+    }
+terms-no-fee = بلا رسوم
+terms-fixed-fee = رسوم قدرها { $amount } لكل تذكرة
+terms-share-fee = رسوم قدرها { $share } من السعر
+terms-both-fees = رسوم قدرها { $share } من السعر إضافة إلى { $amount } لكل تذكرة
+terms-refund-fee = رسوم الإلغاء
+terms-change-fee = رسوم التعديل
 terms-of-change = حتى { $until }، يمكنك استرداد { $amount } أو اختيار وقت آخر.
 terms-of-change-free = حتى { $until }، يمكنك اختيار وقت آخر أو الإلغاء.
 terms-of-used-pass = لا يمكن هنا إلغاء بطاقة سبق استخدامها. حتى { $until }، يمكنك اختيار وقت آخر للباقي.

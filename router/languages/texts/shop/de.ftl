@@ -306,6 +306,25 @@ keep-page = Speichern Sie diese Seite als Lesezeichen oder drucken Sie sie aus, 
 keep-page-or-find = Speichern Sie diese Seite als Lesezeichen und notieren Sie Ihre Buchungsnummer. Mit der Nummer und Ihrer E-Mail-Adresse finden Sie die Tickets wieder.
 keep-mail = Wir senden Ihnen die Tickets auch per E-Mail. Falls nichts ankommt, finden Sie sie mit Ihrer Buchungsnummer und Ihrer Adresse wieder.
 change-of-plan = Planänderung
+terms-refund-step = Stornierung { $until }: { $cost }.
+terms-refund-end = Danach keine Erstattung.
+terms-refund-never = Tickets können nicht storniert oder erstattet werden.
+terms-change-step = Umbuchung { $until }: { $cost }.
+terms-change-end = Danach keine Umbuchung.
+terms-change-never = Tickets können nicht umgebucht werden.
+terms-until-start = bis zum Beginn des Besuchs
+terms-until-hours =
+    { $count ->
+        [one] bis { $count } Stunde vor dem Besuch
+       *[other] bis { $count } Stunden vor dem Besuch
+    }
+terms-until-days = bis { $count } Tage vor dem Besuch
+terms-no-fee = ohne Gebühr
+terms-fixed-fee = { $amount } Gebühr je Ticket
+terms-share-fee = { $share } des Preises als Gebühr
+terms-both-fees = { $share } des Preises und { $amount } je Ticket als Gebühr
+terms-refund-fee = Stornogebühr
+terms-change-fee = Umbuchungsgebühr
 terms-of-change = Bis { $until } können Sie einen anderen Termin wählen oder { $amount } zurückerhalten.
 terms-of-change-free = Bis { $until } können Sie einen anderen Termin wählen oder stornieren.
 terms-of-used-pass = Ein Pass, der schon genutzt wurde, kann hier nicht storniert werden. Bis { $until } können Sie für den Rest einen anderen Termin wählen.

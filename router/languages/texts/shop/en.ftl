@@ -300,6 +300,25 @@ keep-page = Bookmark or print this page, and do not share its address.
 keep-page-or-find = Bookmark this page and note your booking number. With the number and your e-mail address you can find the tickets again.
 keep-mail = We also send you the tickets by e-mail. If nothing arrives, you can find them again with your booking number and your address.
 change-of-plan = Change of plan
+terms-refund-step = Cancellation { $until }: { $cost }.
+terms-refund-end = No refund after that.
+terms-refund-never = Tickets cannot be cancelled or refunded.
+terms-change-step = Changes { $until }: { $cost }.
+terms-change-end = No changes after that.
+terms-change-never = Tickets cannot be changed.
+terms-until-start = until the visit begins
+terms-until-hours =
+    { $count ->
+        [one] until { $count } hour before the visit
+       *[other] until { $count } hours before the visit
+    }
+terms-until-days = until { $count } days before the visit
+terms-no-fee = no fee
+terms-fixed-fee = a fee of { $amount } per ticket
+terms-share-fee = a fee of { $share } of the price
+terms-both-fees = a fee of { $share } of the price plus { $amount } per ticket
+terms-refund-fee = Cancellation fee
+terms-change-fee = Change fee
 terms-of-change = Until { $until }, you can choose another time or get { $amount } back.
 terms-of-change-free = Until { $until }, you can choose another time or cancel.
 terms-of-used-pass = A pass that was used cannot be cancelled here. Until { $until }, you can choose another time for the rest.

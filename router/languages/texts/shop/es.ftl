@@ -310,6 +310,25 @@ keep-page = Guarde esta página en favoritos o imprímala, y no comparta su enla
 keep-page-or-find = Guarde esta página en favoritos y anote su número de reserva. Con el número y su correo electrónico podrá recuperar las entradas.
 keep-mail = También le enviamos las entradas por correo electrónico. Si no llegan, podrá recuperarlas con su número de reserva y su dirección.
 change-of-plan = Cambio de planes
+terms-refund-step = Cancelación { $until }: { $cost }.
+terms-refund-end = Después no hay reembolso.
+terms-refund-never = Las entradas no se pueden cancelar ni reembolsar.
+terms-change-step = Cambios { $until }: { $cost }.
+terms-change-end = Después no hay cambios.
+terms-change-never = Las entradas no se pueden cambiar.
+terms-until-start = hasta el inicio de la visita
+terms-until-hours =
+    { $count ->
+        [one] hasta { $count } hora antes de la visita
+       *[other] hasta { $count } horas antes de la visita
+    }
+terms-until-days = hasta { $count } días antes de la visita
+terms-no-fee = sin cargo
+terms-fixed-fee = cargo de { $amount } por entrada
+terms-share-fee = cargo del { $share } del precio
+terms-both-fees = cargo del { $share } del precio más { $amount } por entrada
+terms-refund-fee = Cargo por cancelación
+terms-change-fee = Cargo por cambio
 terms-of-change = Hasta el { $until }, puede elegir otra hora u obtener un reembolso de { $amount }.
 terms-of-change-free = Hasta el { $until }, puede elegir otra hora o cancelar.
 terms-of-used-pass = Un pase ya utilizado no se puede cancelar aquí. Hasta el { $until }, puede elegir otra hora para el resto.

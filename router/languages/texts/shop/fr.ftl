@@ -306,6 +306,25 @@ keep-page = Ajoutez cette page à vos favoris ou imprimez-la, et ne partagez pas
 keep-page-or-find = Ajoutez cette page à vos favoris et notez votre numéro de réservation. Ce numéro et votre adresse e-mail vous permettent de retrouver les billets.
 keep-mail = Nous vous envoyons aussi les billets par e-mail. Si vous ne recevez rien, votre numéro de réservation et votre adresse vous permettent de les retrouver.
 change-of-plan = Changement de programme
+terms-refund-step = Annulation { $until } : { $cost }.
+terms-refund-end = Aucun remboursement ensuite.
+terms-refund-never = Les billets ne sont ni annulables ni remboursables.
+terms-change-step = Modification { $until } : { $cost }.
+terms-change-end = Aucune modification ensuite.
+terms-change-never = Les billets ne sont pas modifiables.
+terms-until-start = jusqu’au début de la visite
+terms-until-hours =
+    { $count ->
+        [one] jusqu’à { $count } heure avant la visite
+       *[other] jusqu’à { $count } heures avant la visite
+    }
+terms-until-days = jusqu’à { $count } jours avant la visite
+terms-no-fee = sans frais
+terms-fixed-fee = { $amount } de frais par billet
+terms-share-fee = frais de { $share } du prix
+terms-both-fees = frais de { $share } du prix, plus { $amount } par billet
+terms-refund-fee = Frais d’annulation
+terms-change-fee = Frais de modification
 terms-of-change = Jusqu’au { $until }, vous pouvez choisir un autre horaire ou obtenir un remboursement de { $amount }.
 terms-of-change-free = Jusqu’au { $until }, vous pouvez choisir un autre horaire ou annuler.
 terms-of-used-pass = Un pass déjà utilisé ne peut pas être annulé ici. Jusqu’au { $until }, vous pouvez choisir un autre horaire pour le reste.

@@ -310,6 +310,25 @@ keep-page = Guarde esta página nos favoritos ou imprima-a, e não partilhe o en
 keep-page-or-find = Guarde esta página nos favoritos e anote o número de reserva. Com o número e o seu e-mail, pode recuperar os bilhetes.
 keep-mail = Também lhe enviamos os bilhetes por e-mail. Se não chegarem, pode recuperá-los com o número de reserva e o seu endereço.
 change-of-plan = Mudança de planos
+terms-refund-step = Cancelamento { $until }: { $cost }.
+terms-refund-end = Depois não há reembolso.
+terms-refund-never = Os bilhetes não podem ser cancelados nem reembolsados.
+terms-change-step = Alterações { $until }: { $cost }.
+terms-change-end = Depois não há alterações.
+terms-change-never = Os bilhetes não podem ser alterados.
+terms-until-start = até ao início da visita
+terms-until-hours =
+    { $count ->
+        [one] até { $count } hora antes da visita
+       *[other] até { $count } horas antes da visita
+    }
+terms-until-days = até { $count } dias antes da visita
+terms-no-fee = sem taxa
+terms-fixed-fee = taxa de { $amount } por bilhete
+terms-share-fee = taxa de { $share } do preço
+terms-both-fees = taxa de { $share } do preço mais { $amount } por bilhete
+terms-refund-fee = Taxa de cancelamento
+terms-change-fee = Taxa de alteração
 terms-of-change = Até { $until }, pode escolher outro horário ou receber { $amount } de volta.
 terms-of-change-free = Até { $until }, pode escolher outro horário ou cancelar.
 terms-of-used-pass = Um passe já utilizado não pode ser cancelado aqui. Até { $until }, pode escolher outro horário para o resto.

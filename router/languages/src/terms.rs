@@ -1,0 +1,98 @@
+//! The wording of a product's terms of refund and change, so that shop and mail make the same promise.
+
+use std::borrow::Cow;
+
+use serde::Deserialize;
+
+use crate::{Currency, Language, t};
+
+/// The terms of refund or of change, as the HTTP API has them.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(untagged)]
+pub enum Rule {
+    /// The steps, earliest first. An empty list allows nothing.
+    Steps(Vec<Step>),
+    /// The word `never`.
+    Never(String),
+}
+
+/// A deadline, and the fees until then.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct Step {
+    /// Hours before the start of the slot.
+    pub until_hours_before: u32,
+    /// The fee for each ticket.
+    pub fee: Fee,
+    /// A further fee, as a share of the price.
+    pub fee_basis_points: u32,
+}
+
+/// A fixed fee.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+pub struct Fee {
+    /// In minor units.
+    pub amount: i64,
+}
+
+impl Language {
+    /// The sentences that state a product's terms; none if it has no terms. A missing rule means: free until the slot
+    /// begins.
+    pub fn terms(&self, refund: Option<&Rule>, change: Option<&Rule>, currency: Currency<'_>) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if refund.is_none() && change.is_none() {
+            return sentences;
+        }
+        let free = [Step::default()];
+        let rules = [
+            (refund, "terms-refund-step", "terms-refund-end", "terms-refund-never"),
+            (change, "terms-change-step", "terms-change-end", "terms-change-never"),
+        ];
+        for (rule, each, end, never) in rules {
+            let steps: &[Step] = match rule {
+                None => &free,
+                Some(Rule::Steps(steps)) => steps,
+                Some(Rule::Never(_)) => &[],
+            };
+            for step in steps {
+                let (until, cost) = (self.deadline(step), self.cost(step, currency));
+                sentences.push(t!(self, each, until = until, cost = cost).into_owned());
+            }
+            match steps.last().map(|step| step.until_hours_before) {
+                None => sentences.push(t!(self, never).into_owned()),
+                Some(1..) => sentences.push(t!(self, end).into_owned()),
+                Some(0) => {}
+            }
+        }
+        sentences
+    }
+
+    /// The name of a fee that terms charge; `None` for any other id.
+    pub fn fee_name(&self, id: &str) -> Option<Cow<'static, str>> {
+        match id {
+            "terms:refund" => Some(t!(self, "terms-refund-fee")),
+            "terms:change" => Some(t!(self, "terms-change-fee")),
+            _ => None,
+        }
+    }
+
+    fn deadline(&self, step: &Step) -> String {
+        match step.until_hours_before {
+            0 => t!(self, "terms-until-start"),
+            hours @ 96.. if hours.is_multiple_of(24) => t!(self, "terms-until-days", count = hours / 24),
+            hours => t!(self, "terms-until-hours", count = hours),
+        }
+        .into_owned()
+    }
+
+    fn cost(&self, step: &Step, currency: Currency<'_>) -> String {
+        let id = match (step.fee.amount, step.fee_basis_points) {
+            (0, 0) => "terms-no-fee",
+            (_, 0) => "terms-fixed-fee",
+            (0, _) => "terms-share-fee",
+            _ => "terms-both-fees",
+        };
+        let share = self.percent(step.fee_basis_points.saturating_mul(100));
+        t!(self, id, amount = self.money(step.fee.amount, currency), share = share).into_owned()
+    }
+}
