@@ -18,17 +18,10 @@ pub const GIFT_CARD: &str = "gift-card";
 pub fn unit(slug: &str, price: i64, pax: u32) -> UnitDefinition {
     UnitDefinition {
         slug: slug.to_owned(),
-        name: None,
-        texts: Default::default(),
         kind: slug.to_uppercase(),
         price,
         pax,
-        min_age: None,
-        max_age: None,
-        accompanied_by: Vec::new(),
-        max_quantity: None,
-        requires: None,
-        id_required: false,
+        ..Default::default()
     }
 }
 

@@ -21,8 +21,6 @@ fn checkout(slug: &str) -> Checkout {
     let bundle = BundleDefinition {
         slug: BUNDLE.to_owned(),
         name: "Pass".to_owned(),
-        language: String::new(),
-        texts: Default::default(),
         legs: BUNDLE_VENUES
             .map(|venue| (venue.to_owned(), "general".to_owned()))
             .to_vec(),
@@ -33,6 +31,7 @@ fn checkout(slug: &str) -> Checkout {
             units: vec!["adult".to_owned(); 2],
             shares: vec![1_250; 2],
         }],
+        ..Default::default()
     };
     Checkout {
         minutes: 1,
@@ -49,26 +48,20 @@ fn product(slug: &str, kind: ProductKind, capacity: u32, guides: Option<u32>) ->
     ProductDefinition {
         slug: slug.to_owned(),
         name: slug.to_owned(),
-        texts: Default::default(),
         kind,
         slot_minutes: 120,
         visit_minutes: 180,
         capacity,
-        last_entry_before_close_minutes: None,
-        on_sale: None,
         book_ahead_days: 90,
         hold_minutes: 1,
         min_units_per_booking: 1,
         max_units_per_booking: 6,
-        min_to_run: None,
         cutoff_minutes: 60,
         guides,
-        re_entry: false,
         // Visitors book slots of the next day, and gates scan their tickets right after the purchase.
         early_entry_minutes: 2 * 24 * 60,
-        pricing: Default::default(),
-        schedule: Default::default(),
         units: vec![unit("adult", 1_400, 1), unit("family", 3_200, 4)],
+        ..Default::default()
     }
 }
 
@@ -78,23 +71,15 @@ pub fn venue(number: usize) -> VenueDefinition {
     let zones = ["Europe/Lisbon", "Asia/Kathmandu", "America/St_Johns"];
     let slug = format!("sim-{number}");
     VenueDefinition {
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Default::default(),
         checkout: checkout(&slug),
         slug,
         name: format!("Sim {number}"),
-        language: String::new(),
-        texts: Default::default(),
         city: "Sim".to_owned(),
         time_zone: zones[number % zones.len()].to_owned(),
         currency: "EUR".to_owned(),
         currency_digits: 2,
         tax_basis_points: 600,
         building_capacity: 40,
-        exits_scanned: None,
         void_minutes: 15,
         opening: vec![Opening {
             // One bit for each day of the week.
@@ -103,10 +88,10 @@ pub fn venue(number: usize) -> VenueDefinition {
             to_minute: 1_080,
             dates: Default::default(),
         }],
-        closed: Vec::new(),
         products: vec![
             product("general", ProductKind::Timed, 24, None),
             product("tour", ProductKind::Guided, 10, Some(1)),
         ],
+        ..Default::default()
     }
 }

@@ -206,7 +206,7 @@ const RULES: &[Rule] = &[
         word: "f64",
         within: BOOKING,
         // A catalogue file has a tax rate such as 887.5, which the import turns into an integer.
-        allowed: &["node/booking/src/catalogue/description/basis_points.rs"],
+        allowed: &["node/booking/src/catalogue/description/fractions.rs"],
         reason: "money and counts are integers",
     },
     Rule {

@@ -6,33 +6,50 @@
 //! tables to apply the command.
 
 pub mod bounds;
+mod choice;
 mod colour;
 mod dates;
 mod description;
+mod doors;
 pub mod encoding;
+mod fees;
 mod goods;
 mod hours;
 pub mod language;
+mod offer;
+mod passes;
 mod pricing;
+mod questions;
 mod seller;
 mod storefront;
 pub mod tax_rate;
+mod terms;
 mod texts;
+mod units;
 mod validate;
 
 pub use colour::Colour;
 pub use dates::{DatePattern, Dates, WEEKDAYS, clock_time, weekday_names};
 pub use description::{
-    BasisPoints, BundleDescription, BundleUnitDescription, GoodDescription, LegDescription, LinksDescription,
-    NetworkDescription, NetworkHeader, OpeningDescription, PriceRuleDescription, ProductDescription, SellerDescription,
-    StartsDescription, ThemeDescription, TranslationDescription, UnitDescription, VenueDescription,
+    BasisPoints, BundleDescription, BundleUnitDescription, DoorDescription, FeeDescription, GoodDescription,
+    LegDescription, LinksDescription, NetworkDescription, NetworkHeader, OpeningDescription, PriceRuleDescription,
+    ProductDescription, QuestionDescription, QuestionTranslation, RatioDescription, ReleaseDescription,
+    SellerDescription, StartsDescription, TermStepDescription, TermsDescription, ThemeDescription,
+    TranslationDescription, UnitDescription, VenueDescription,
 };
+pub use doors::{Door, DoorValidity};
+pub use fees::{Fee, Per};
 pub use goods::{GoodDefinition, GoodKind};
 pub use hours::{Opening, Schedule, Starts};
+pub use offer::{Channels, Offer, Release, ReleaseDay, Stock};
+pub use passes::{PassDefinition, PassEntries, PassStart};
 pub use pricing::{EVERY_DAY, PriceLimits, PriceRule, Pricing};
+pub use questions::{Form, Names, Question, QuestionKind};
 pub use seller::{Billing, Seller, TaxRounding, is_country};
 pub use storefront::{Artwork, Links, PATTERNS, Storefront, Theme};
+pub use terms::{TermStep, Terms};
 pub use texts::{Texts, Translation};
+pub use units::{Ratio, UnitDefinition, UnitRules};
 pub use validate::{Problem, validate};
 
 use crate::time::{ServiceDay, Timestamp};
@@ -59,8 +76,8 @@ pub struct NetworkDefinition {
     pub bundles: Vec<BundleDefinition>,
 }
 
-/// One venue.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// One venue. Its `Default` is empty and no valid venue; it serves to leave out optional settings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VenueDefinition {
     /// Venue id, such as `lisbon-tides`.
     pub slug: String,
@@ -107,6 +124,8 @@ pub struct VenueDefinition {
     pub goods: Vec<GoodDefinition>,
     /// The seller that invoices name; `None` if the venue issues none.
     pub seller: Option<Seller>,
+    /// Terms of refund and change, unless a product has its own.
+    pub terms: Terms,
 }
 
 impl VenueDefinition {
@@ -150,10 +169,11 @@ impl Default for Checkout {
 }
 
 /// How a product is visited.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ProductKind {
     /// Visitors enter in a time slot.
+    #[default]
     Timed = 0,
     /// A tour with a guide.
     Guided = 1,
@@ -193,7 +213,7 @@ impl ProductKind {
 }
 
 /// One product.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProductDefinition {
     /// Product id.
     pub slug: String,
@@ -214,7 +234,7 @@ pub struct ProductDefinition {
     pub last_entry_before_close_minutes: Option<u32>,
     /// Start of sales; `None` if the product is on sale immediately.
     pub on_sale: Option<Timestamp>,
-    /// How many service days are on sale, including today.
+    /// How many service days are on sale, including today. With a release: at least as many as it needs.
     pub book_ahead_days: u32,
     /// Duration of a hold.
     pub hold_minutes: u32,
@@ -239,6 +259,16 @@ pub struct ProductDefinition {
     pub pricing: Pricing,
     /// Its own dates and times.
     pub schedule: Schedule,
+    /// Who can buy it, and from when.
+    pub offer: Offer,
+    /// Booking fees.
+    pub fees: Vec<Fee>,
+    /// Its own terms of refund and change; see [`ProductDefinition::terms_at`].
+    pub terms: Terms,
+    /// Names and questions.
+    pub form: Form,
+    /// Its doors; empty if a ticket admits once, in its slot.
+    pub doors: Vec<Door>,
 }
 
 impl ProductDefinition {
@@ -256,37 +286,8 @@ impl ProductDefinition {
     }
 }
 
-/// A ticket type.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnitDefinition {
-    /// Unit id.
-    pub slug: String,
-    /// Display name, if the catalogue has one.
-    pub name: Option<String>,
-    /// Description and translations.
-    pub texts: Texts,
-    /// Type in the resellers' standard (OCTO), such as `ADULT`.
-    pub kind: String,
-    /// List price in minor units, tax included. The product's price rules start from it.
-    pub price: i64,
-    /// Number of persons that one unit admits.
-    pub pax: u32,
-    /// Minimum age in years. Shown to visitors and checked by staff, not by the rules.
-    pub min_age: Option<u32>,
-    /// Maximum age in years. Shown to visitors and checked by staff, not by the rules.
-    pub max_age: Option<u32>,
-    /// The booking must contain at least one of these units for the same slot.
-    pub accompanied_by: Vec<String>,
-    /// Maximum quantity in one booking.
-    pub max_quantity: Option<u32>,
-    /// Kind of claim that the visitor must show, such as `membership`.
-    pub requires: Option<String>,
-    /// Whether staff check an identity card. Shown at the gate, not checked by the rules.
-    pub id_required: bool,
-}
-
-/// An offer that covers several venues.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An offer that covers several products, usually of several venues.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BundleDefinition {
     /// Bundle id.
     pub slug: String,
@@ -296,15 +297,25 @@ pub struct BundleDefinition {
     pub language: String,
     /// Translations of the name. A bundle has no description.
     pub texts: Texts,
-    /// The bundled products (legs), one for each venue, each as venue id and product id.
+    /// The bundled products (legs), each as venue id and product id.
     pub legs: Vec<(String, String)>,
     /// Currency, as an ISO 4217 code.
     pub currency: String,
     /// Ticket types.
     pub units: Vec<BundleUnitDefinition>,
+    /// All visits are within this many consecutive local days.
+    pub within_days: Option<u32>,
+    /// The days on which the first visit can be; empty for all.
+    pub dates: Dates,
 }
 
 impl BundleDefinition {
+    /// Whether the bundle has several products of this venue.
+    #[must_use]
+    pub fn has_several_legs_at(&self, venue: &str) -> bool {
+        self.legs.iter().filter(|(of_leg, _)| of_leg == venue).count() > 1
+    }
+
     /// Whether an order can contain the bundle. It cannot if its venues have several currencies.
     #[must_use]
     pub fn can_be_sold(&self) -> bool {

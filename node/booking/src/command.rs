@@ -587,3 +587,20 @@ pub enum Channel {
     #[wire(since = V1)]
     Phone = 4,
 }
+
+impl Channel {
+    /// All channels.
+    pub const ALL: &'static [Channel] = &[Self::Web, Self::Kiosk, Self::Counter, Self::Reseller, Self::Phone];
+
+    /// The channel's name in catalogues and responses, such as `web`.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Web => "web",
+            Self::Kiosk => "kiosk",
+            Self::Counter => "counter",
+            Self::Reseller => "reseller",
+            Self::Phone => "phone",
+        }
+    }
+}

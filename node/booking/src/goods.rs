@@ -30,6 +30,8 @@ pub const fn ledger_name(kind: GoodKind) -> &'static str {
         GoodKind::Item => "goods:item",
         GoodKind::Donation => "goods:donation",
         GoodKind::GiftCard => "goods:gift_card",
+        GoodKind::Pass => "goods:pass",
+        GoodKind::Fee => "goods:fee",
     }
 }
 

@@ -5,7 +5,9 @@ mod bundles;
 pub mod goods;
 mod hours;
 mod products;
+pub mod rules;
 pub(crate) mod search;
+pub mod terms;
 pub mod venues;
 
 use rotunda_front::access;

@@ -89,13 +89,7 @@ impl From<Channel> for ChannelName {
 
 /// The channel as JSON and metrics labels have it.
 pub const fn channel_label(channel: Channel) -> &'static str {
-    match channel {
-        Channel::Web => "web",
-        Channel::Kiosk => "kiosk",
-        Channel::Counter => "counter",
-        Channel::Reseller => "reseller",
-        Channel::Phone => "phone",
-    }
+    channel.as_str()
 }
 
 /// The state of a booking.

@@ -33,7 +33,6 @@ fn product(slug: &str, capacity: u32, guides: Option<u32>) -> ProductDefinition 
     ProductDefinition {
         slug: slug.to_owned(),
         name: slug.to_owned(),
-        texts: Default::default(),
         kind: if guides.is_some() {
             ProductKind::Guided
         } else {
@@ -42,21 +41,16 @@ fn product(slug: &str, capacity: u32, guides: Option<u32>) -> ProductDefinition 
         slot_minutes: 60,
         visit_minutes: 90,
         capacity,
-        last_entry_before_close_minutes: None,
-        on_sale: None,
         book_ahead_days: 90,
         hold_minutes: 1,
         min_units_per_booking: 1,
         max_units_per_booking: 10,
-        min_to_run: None,
         cutoff_minutes: 60,
         guides,
-        re_entry: false,
         // Gates scan tickets from the start of the run, weeks before their slots.
         early_entry_minutes: EARLY_ENTRY_MINUTES,
-        pricing: Default::default(),
-        schedule: Default::default(),
         units: vec![unit(UNITS[0], 1_400, 1), unit(UNITS[1], 3_100, 4)],
+        ..Default::default()
     }
 }
 
@@ -70,25 +64,15 @@ pub(super) fn definition(venue: VenueNo) -> VenueDefinition {
     let mut definition = with_commerce(VenueDefinition {
         slug: slug(venue),
         name: "House".to_owned(),
-        language: String::new(),
-        texts: Default::default(),
         city: "Town".to_owned(),
         time_zone: "UTC".to_owned(),
         currency: "EUR".to_owned(),
         currency_digits: 2,
         tax_basis_points: 600,
         building_capacity: if small_building { 20 } else { 5_000 },
-        exits_scanned: None,
         void_minutes: 15,
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Default::default(),
-        checkout: Default::default(),
-        opening: Vec::new(),
-        closed: Vec::new(),
         products,
+        ..Default::default()
     });
     // Clients pay the list prices, except in the afternoon.
     for product in &mut definition.products {

@@ -2,9 +2,10 @@
 //! cannot see whether an enum without any version is part of a command; `Layout::assert_versioned` checks that.
 
 use syn::parse::ParseStream;
-use syn::{Attribute, Data, DeriveInput, Error, Expr, Fields, Ident, Lit, LitInt, Path, Result, Token};
+use syn::{Attribute, Data, DeriveInput, Error, Expr, Field, Fields, Ident, Lit, LitInt, Path, Result, Token};
 
 const USAGE: &str = "write `#[wire(25)]`, `#[wire(25, since = V3)]` or `#[wire(with = module)]`";
+const MISPLACED: &str = "this `#[wire(..)]` belongs on a variant; a field can only have `#[wire(added = TAG)]`";
 
 /// A type whose layout can be derived.
 pub(crate) enum Declaration<'a> {
@@ -40,9 +41,7 @@ impl<'a> Declaration<'a> {
                 refuse("every value must take at least one byte; add a field such as `reserved: u8`")
             }
             Data::Struct(data) => {
-                data.fields
-                    .iter()
-                    .try_for_each(|field| refuse_attributes(&field.attrs))?;
+                check_added(&data.fields)?;
                 Ok(Self::Struct(&data.fields))
             }
             Data::Enum(data) => {
@@ -61,10 +60,7 @@ impl<'a> Variant<'a> {
         let name = &variant.ident;
         let refuse = |message: &str| Error::new(name.span(), format!("`{name}` {message}"));
         let no_number = || refuse("has no number; add `#[wire(N)]` with a number that this enum has never used");
-        variant
-            .fields
-            .iter()
-            .try_for_each(|field| refuse_attributes(&field.attrs))?;
+        check_added(&variant.fields)?;
         let discriminant = match &variant.discriminant {
             None => None,
             Some((_, Expr::Lit(expression))) if let Lit::Int(number) = &expression.lit => Some(byte(number)?),
@@ -149,12 +145,30 @@ fn wire_attributes(attributes: &[Attribute]) -> impl Iterator<Item = &Attribute>
     attributes.iter().filter(|attribute| attribute.path().is_ident("wire"))
 }
 
-/// An attribute on a type or a field would be ignored, and its author would rely on it.
+/// An attribute on a type would be ignored, and its author would rely on it.
 fn refuse_attributes(attributes: &[Attribute]) -> Result<()> {
-    let message = "`#[wire(..)]` belongs on a variant; to add a field to a released type, add a variant that has it";
     wire_attributes(attributes)
         .next()
-        .map_or(Ok(()), |attribute| Err(Error::new_spanned(attribute, message)))
+        .map_or(Ok(()), |attribute| Err(Error::new_spanned(attribute, MISPLACED)))
+}
+
+/// The tag of a field with `#[wire(added = TAG)]`.
+pub(crate) fn added(field: &Field) -> Result<Option<u8>> {
+    let mut tag = None;
+    for attribute in wire_attributes(&field.attrs) {
+        attribute.parse_nested_meta(|argument| {
+            if !argument.path.is_ident("added") || tag.is_some() {
+                return Err(argument.error(MISPLACED));
+            }
+            tag = Some(byte(&argument.value()?.parse()?)?);
+            Ok(())
+        })?;
+    }
+    Ok(tag)
+}
+
+fn check_added(fields: &Fields) -> Result<()> {
+    fields.iter().try_for_each(|field| added(field).map(drop))
 }
 
 fn check_numbers(variants: &[Variant<'_>]) -> Result<()> {

@@ -5,9 +5,9 @@
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
-use syn::{Fields, Ident};
+use syn::{Field, Fields, Ident};
 
-use crate::declaration::{Declaration, Form, Variant, is_versioned};
+use crate::declaration::{Declaration, Form, Variant, added, is_versioned};
 
 /// The parts in which structs and enums differ.
 struct Bodies {
@@ -31,6 +31,12 @@ pub(crate) fn implementation(name: &Ident, declaration: &Declaration<'_>) -> Tok
         Declaration::Struct(fields) => of_struct(fields),
         Declaration::Enum(variants) => of_enum(name, variants),
     };
+    let has_added = |fields: &Fields| fields.iter().any(|field| tag(field).is_some());
+    let must_check = match declaration {
+        Declaration::Struct(fields) => has_added(fields),
+        Declaration::Enum(variants) => variants.iter().any(|variant| has_added(variant.fields)),
+    };
+    let check = must_check.then(|| quote!(<#name as wire::Wire>::LAYOUT.assert_unambiguous();));
     let inline = is_small.then(|| quote!(#[inline]));
     let skip = skip.map(|skip| {
         quote! {
@@ -58,15 +64,17 @@ pub(crate) fn implementation(name: &Ident, declaration: &Declaration<'_>) -> Tok
                 }
                 #skip
             }
+
+            #check
         };
     }
 }
 
 fn of_struct(fields: &Fields) -> Bodies {
-    let (members, layouts) = (fields.members(), layouts(fields));
+    let layouts = layouts(fields);
     Bodies {
         layout: quote!(wire::Layout::Fields(#layouts)),
-        write: quote!(#(writer.put(&self.#members);)*),
+        write: write_fields(fields, fields.members().map(|member| quote!(&self.#member))),
         read: read_fields(&quote!(Self), fields),
         skip: Some(skip_fields(fields)),
         is_small: fields.len() == 1,
@@ -91,7 +99,10 @@ fn of_enum(name: &Ident, variants: &[Variant<'_>]) -> Bodies {
         let numbers = forms.iter().map(|form| form.number);
         writes.push(match with {
             Some(with) => quote!(#variant => #with::write(writer, [#(#numbers),*], #(#values),*),),
-            None if has_fields => quote!(#variant => { #(writer.put(&#numbers);)* #(writer.put(#values);)* }),
+            None if has_fields => {
+                let write = write_fields(fields, values.iter().map(|value| quote!(#value)));
+                quote!(#variant => { #(writer.put(&#numbers);)* #write })
+            }
             None => quote!(#variant => #(#numbers)*,),
         });
         for (form, Form { number, since }) in forms.iter().enumerate() {
@@ -145,18 +156,41 @@ fn of_enum(name: &Ident, variants: &[Variant<'_>]) -> Bodies {
     }
 }
 
+/// The tag of an added field. The declaration has checked the attribute.
+fn tag(field: &Field) -> Option<u8> {
+    added(field).ok().flatten()
+}
+
+fn write_fields(fields: &Fields, values: impl Iterator<Item = TokenStream>) -> TokenStream {
+    let write = |(field, value)| match tag(field) {
+        Some(tag) => quote!(writer.put_added(#tag, #value);),
+        None => quote!(writer.put(#value);),
+    };
+    fields.iter().zip(values).map(write).collect()
+}
+
 /// Rust evaluates the fields of a struct expression in the order in which they are written.
 fn read_fields(constructor: &TokenStream, fields: &Fields) -> TokenStream {
     let members = fields.members();
-    quote!(#constructor { #(#members: reader.take()?),* })
+    let values = fields.iter().map(|field| match tag(field) {
+        Some(tag) => quote!(reader.take_added(#tag)?),
+        None => quote!(reader.take()?),
+    });
+    quote!(#constructor { #(#members: #values),* })
 }
 
 fn skip_fields(fields: &Fields) -> TokenStream {
-    let types = fields.iter().map(|field| &field.ty);
-    quote!(#(<#types as wire::Wire>::skip(reader)?;)*)
+    let skip = |field @ Field { ty, .. }: &Field| match tag(field) {
+        Some(tag) => quote!(reader.take_added::<#ty>(#tag)?;),
+        None => quote!(<#ty as wire::Wire>::skip(reader)?;),
+    };
+    fields.iter().map(skip).collect()
 }
 
 fn layouts(fields: &Fields) -> TokenStream {
-    let types = fields.iter().map(|field| &field.ty);
-    quote!(&[#(<#types as wire::Wire>::LAYOUT),*])
+    let layouts = fields.iter().map(|field @ Field { ty, .. }| match tag(field) {
+        Some(tag) => quote!(&wire::Layout::Added(#tag, <#ty as wire::Wire>::LAYOUT)),
+        None => quote!(<#ty as wire::Wire>::LAYOUT),
+    });
+    quote!(&[#(#layouts),*])
 }

@@ -14,7 +14,7 @@ use crate::declaration::Declaration;
 /// Derives the binary layout of a struct or an enum.
 ///
 /// **The order in which fields are declared is the stored layout.** Logs, rows and backups depend on it, so never
-/// reorder, insert, remove or retype a field of a type that has been released. `layouts.txt` in this crate lists every
+/// reorder, remove or retype a field of a released type, and insert only *added fields*. `layouts.txt` lists every
 /// derived layout, and a test fails if one changes. The order of variants does not matter.
 ///
 /// A struct is encoded as its fields. An enum is encoded as the number of its variant in one byte, followed by the
@@ -24,6 +24,12 @@ use crate::declaration::Declaration;
 /// In an enum that is part of a command, however deeply nested, each variant also states the first version of the rules
 /// under which a command may contain it: `#[wire(25, since = V3)]`, or `#[wire(since = V3)]` next to a discriminant.
 /// `codec::check_command` returns the highest version that it meets. A missing version is a compile error.
+///
+/// # Added fields
+/// A released type can gain a field with `#[wire(added = TAG)]`. While the field has its default value it takes no
+/// byte, so the released layout stays. Any other value is written behind a mark with the tag, and needs `Rules::V4`.
+/// No length or flag looks like a mark, so the field must stand before one that begins with either; the compiler
+/// checks that. Structs that users of the client library construct get no such field: their code would not compile.
 ///
 /// # Irregular variants
 /// `#[wire(with = module)]` leaves a variant's bytes to two functions. Such a variant may have several forms, each with

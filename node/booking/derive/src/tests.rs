@@ -9,7 +9,7 @@ use std::path::Path;
 use quote::ToTokens;
 use syn::{DeriveInput, Fields, Item};
 
-use crate::declaration::Declaration;
+use crate::declaration::{Declaration, added};
 
 #[track_caller]
 fn assert_refused(source: &str, expected: &str) {
@@ -54,19 +54,25 @@ fn declarations_without_a_clear_layout_are_refused() {
     assert_refused("struct S<T>(T);", "implement it by hand");
 }
 
-fn describe_fields(fields: &Fields) -> String {
-    let describe = |field: &syn::Field| {
+/// Adds a line that begins with `head`. Each added field gets its own line, so that the released one never changes.
+fn describe_fields(head: &str, fields: &Fields, lines: &mut Vec<String>) {
+    let mut line = head.to_owned();
+    for (index, field) in fields.iter().enumerate() {
         let name = field.ident.as_ref().map(|name| format!("{name}:")).unwrap_or_default();
-        format!(" {name}{}", field.ty.to_token_stream().to_string().replace(' ', ""))
-    };
-    fields.iter().map(describe).collect()
+        let text = format!(" {name}{}", field.ty.to_token_stream().to_string().replace(' ', ""));
+        match added(field).unwrap() {
+            Some(tag) => lines.push(format!("{head} added {tag} at {index}{text}")),
+            None => line += &text,
+        }
+    }
+    lines.push(line);
 }
 
 /// Adds one line for a struct, and one for each number of an enum.
 fn describe(input: &DeriveInput, lines: &mut Vec<String>) {
     let name = &input.ident;
     match Declaration::of(input).unwrap() {
-        Declaration::Struct(fields) => lines.push(format!("{name}{}", describe_fields(fields))),
+        Declaration::Struct(fields) => describe_fields(&name.to_string(), fields, lines),
         Declaration::Enum(variants) => {
             for variant in &variants {
                 for form in &variant.forms {
@@ -74,7 +80,7 @@ fn describe(input: &DeriveInput, lines: &mut Vec<String>) {
                     if let Some(since) = &form.since {
                         write!(line, " since {since}").unwrap();
                     }
-                    lines.push(line + &describe_fields(variant.fields));
+                    describe_fields(&line, variant.fields, lines);
                 }
             }
         }

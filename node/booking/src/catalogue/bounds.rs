@@ -5,7 +5,7 @@
 pub const MAX_VENUES: usize = 1_000;
 /// Bundles of a network.
 pub const MAX_BUNDLES: usize = 1_000;
-/// Legs (bundled products, one for each venue) of a bundle.
+/// Legs (bundled products) of a bundle.
 pub const MAX_LEGS: usize = 10;
 /// Products of a venue.
 pub const MAX_PRODUCTS: usize = 500;
@@ -106,6 +106,24 @@ pub const MAX_PAYMENT_DAYS: i64 = 366;
 pub const MAX_ACCOUNTS: usize = 50;
 /// Length of an account's number, in characters.
 pub const MAX_ACCOUNT: usize = 40;
+/// Notice, and the deadline of terms, in hours: a year.
+pub const MAX_HOURS_BEFORE: i64 = 366 * 24;
+/// Batches of a release. Each slot stores the time of each.
+pub const MAX_BATCHES: usize = 4;
+/// Steps of terms, and fees of a product. Each hold of the product evaluates or stores them.
+pub const MAX_STEPS: usize = 5;
+/// Questions of a product.
+pub const MAX_QUESTIONS: usize = 10;
+/// Options of a question: enough for a list of countries.
+pub const MAX_OPTIONS: usize = 250;
+/// Doors of a product.
+pub const MAX_DOORS: usize = 8;
+/// Venues that admit one pass.
+pub const MAX_PASS_VENUES: usize = 300;
+/// Days for which a pass is valid, and days until its first scan: ten years.
+pub const MAX_PASS_DAYS: i64 = 3_660;
+/// Default number of days from the sale of a pass to its first scan.
+pub const DEFAULT_USE_WITHIN_DAYS: u32 = 365;
 
 /// The most expensive possible booking, with the maximum quantity of every product, fits into an `i64`.
 const _: () = assert!(MAX_PRICE < i64::MAX / (MAX_UNITS_PER_BOOKING * MAX_PRODUCTS as i64));

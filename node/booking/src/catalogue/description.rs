@@ -10,7 +10,9 @@
 
 #![allow(missing_docs, reason = "some types have no description in the OpenAPI document")]
 
-mod basis_points;
+mod fractions;
+mod products;
+mod rules;
 mod translations;
 
 use std::collections::BTreeMap;
@@ -18,9 +20,14 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer};
 use utoipa::ToSchema;
 
-pub use self::basis_points::BasisPoints;
+pub use self::fractions::{BasisPoints, RatioDescription};
+pub use self::products::{PriceRuleDescription, ProductDescription, StartsDescription, UnitDescription};
+pub use self::rules::{
+    DoorDescription, FeeDescription, QuestionDescription, QuestionTranslation, ReleaseDescription, TermStepDescription,
+    TermsDescription,
+};
 pub use self::translations::TranslationDescription;
-use self::translations::{BundleTranslation, PriceRuleTranslation, Translation, VenueTranslation, by_language};
+use self::translations::{BundleTranslation, Translation, VenueTranslation, by_language};
 
 /// A network's catalogue.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
@@ -210,11 +217,15 @@ pub struct VenueDescription {
     pub closed: Vec<String>,
     /// The products.
     pub products: Vec<ProductDescription>,
-    /// Items, donations and gift cards, at most 200.
+    /// Items, donations, gift cards and passes, at most 200.
     #[serde(default)]
     pub goods: Vec<GoodDescription>,
     /// The seller that invoices name. Default: the network's.
     pub seller: Option<SellerDescription>,
+    /// The terms on which buyers cancel. Default: free until the slot begins.
+    pub refund: Option<TermsDescription>,
+    /// The terms on which buyers change their visit. Default: free until the slot begins.
+    pub change: Option<TermsDescription>,
 }
 
 /// Something that is sold without a slot. Amounts are in minor units of the currency, tax included.
@@ -232,9 +243,9 @@ pub struct GoodDescription {
     #[serde(default, deserialize_with = "by_language::<_, Translation>")]
     #[schema(value_type = BTreeMap<String, Translation>)]
     pub translations: Vec<TranslationDescription>,
-    /// `item`, `donation` or `gift_card`. Default: `item`.
+    /// `item`, `donation`, `gift_card` or `pass`. Default: `item`.
     pub kind: Option<String>,
-    /// The fixed price. An item needs one. For a donation or gift card without one, the buyer names the amount.
+    /// The fixed price. An item needs one. For other kinds without one, the buyer names the amount.
     pub price: Option<i64>,
     /// The smallest amount that the buyer may name. Default: one major unit, such as 1 euro.
     pub min_amount: Option<i64>,
@@ -243,7 +254,7 @@ pub struct GoodDescription {
     /// Amounts that the shop offers, at most 8.
     #[serde(default)]
     pub suggested: Vec<i64>,
-    /// Tax rate in hundredths of a percent. Default: the venue's for an item, 0 for a donation. A gift card has none.
+    /// Tax rate in hundredths of a percent. Default: 0 for a donation, otherwise the venue's. A gift card has none.
     #[schema(inline)]
     pub tax_basis_points: Option<BasisPoints>,
     /// Maximum quantity in one booking. Default: 20.
@@ -252,6 +263,27 @@ pub struct GoodDescription {
     pub online: Option<bool>,
     /// Months for which a gift card is valid. Default: it does not expire.
     pub valid_months: Option<i64>,
+    /// How many can be sold in all. Default: no limit.
+    pub stock: Option<i64>,
+    /// How many can be sold for each day; not with `stock`.
+    pub stock_per_day: Option<i64>,
+    /// The days for which it is sold, written as in the venue's `closed`. The day of the booking's visit counts, or
+    /// without one the day of the sale. Default: all.
+    pub dates: Option<Vec<String>>,
+    /// For a pass: ids of the venues that admit it, at most 300. Default: this venue.
+    pub venues: Option<Vec<String>>,
+    /// For a pass: ids of the products at whose gates it admits. Default: all.
+    pub products: Option<Vec<String>>,
+    /// For a pass: its first scan is at most this many days after the sale. Default: 365.
+    pub use_within_days: Option<i64>,
+    /// For a pass: the number of consecutive days on which it admits. Default: 1.
+    pub days: Option<i64>,
+    /// For a pass: its days begin with the `first_scan` or the `sale`. Default: `first_scan`.
+    pub valid_from: Option<String>,
+    /// For a pass: `once_per_venue` or `once_per_day`. Default: `once_per_venue`.
+    pub entries: Option<String>,
+    /// For a pass: whether staff check a proof. Default: `false`.
+    pub id_required: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
@@ -266,169 +298,6 @@ pub struct OpeningDescription {
     pub from: String,
     /// Closing time, up to `24:00`. If it is not later than `from`, it is on the next day.
     pub to: String,
-}
-
-/// Start times on some days.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, expecting = "struct Starts")]
-#[schema(as = NetworkFileStarts)]
-pub struct StartsDescription {
-    /// Weekdays: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`. With `dates`, the default is the whole week.
-    pub days: Option<Vec<String>>,
-    /// The days of the year, written as in the venue's `closed`. Default: all.
-    pub dates: Option<Vec<String>>,
-    /// The times, for example `11:00`.
-    pub at: Vec<String>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, expecting = "struct Product")]
-#[schema(as = NetworkFileProduct)]
-pub struct ProductDescription {
-    /// Product id.
-    pub id: String,
-    /// Display name.
-    pub name: String,
-    /// Description for visitors.
-    pub description: Option<String>,
-    /// Translations, by BCP 47 language tag.
-    #[serde(default, deserialize_with = "by_language::<_, Translation>")]
-    #[schema(value_type = BTreeMap<String, Translation>)]
-    pub translations: Vec<TranslationDescription>,
-    /// `timed` (time slots), `guided` (tours with a guide), `group` (groups such as schools) or `day` (day passes).
-    pub kind: String,
-    /// Minutes from the start of one slot to the next; not for `day`. With `starts`: how long a slot admits visitors,
-    /// by default 15.
-    pub slot_minutes: Option<i64>,
-    /// Minutes that a visitor stays in the building; not for `day`.
-    pub visit_minutes: Option<i64>,
-    /// Places per slot; not for `day`.
-    pub capacity_per_slot: Option<i64>,
-    /// Places per day; only for `day`.
-    pub capacity_per_day: Option<i64>,
-    /// The last slot starts at least this many minutes before closing.
-    // A day pass admits visitors until then.
-    pub last_entry_before_close_minutes: Option<i64>,
-    /// Start of sales in the venue's local time, for example `2027-01-15T10:00`.
-    pub on_sale: Option<String>,
-    /// Number of days that can be booked ahead, today included; at most 366. Default: 90.
-    pub book_ahead_days: Option<i64>,
-    /// Duration of a hold in minutes. Default: the network's.
-    pub hold_minutes: Option<i64>,
-    /// Minimum number of units in one booking. Default: 1.
-    pub min_units_per_booking: Option<i64>,
-    /// Maximum number of units in one booking. Default: the network's.
-    pub max_units_per_booking: Option<i64>,
-    /// Minimum number of visitors of a tour. A tour with fewer is cancelled at its cutoff. Only for `guided`.
-    pub min_to_run: Option<i64>,
-    /// Minutes from the cutoff to the start of a tour; only with `min_to_run`. Default: 60.
-    pub cutoff_minutes: Option<i64>,
-    /// Maximum number of simultaneous tours; only for `guided`.
-    pub guides: Option<i64>,
-    /// Whether visitors may leave and come back with the same ticket. Default: `false`.
-    pub re_entry: Option<bool>,
-    /// Gates admit visitors this many minutes before the start of their slot. Default: 15.
-    pub early_entry_minutes: Option<i64>,
-    /// The ticket types.
-    pub units: Vec<UnitDescription>,
-    /// Tax rate in hundredths of a percent. Default: the venue's.
-    #[schema(inline)]
-    pub tax_basis_points: Option<BasisPoints>,
-    /// Price rules, at most 50. All that match a slot add up.
-    #[serde(default)]
-    pub price_rules: Vec<PriceRuleDescription>,
-    /// The only days on which the product takes place, written as in the venue's `closed`. Default: all.
-    pub dates: Option<Vec<String>>,
-    /// The product's own hours, instead of the venue's `opening` and `special_days`. They end by `24:00`.
-    #[serde(default)]
-    pub opening: Vec<OpeningDescription>,
-    /// The product's only start times, whatever the venue's hours are; not for `day`.
-    #[serde(default)]
-    pub starts: Vec<StartsDescription>,
-    /// Gates admit visitors this many minutes after the end of their slot. Default: 0.
-    pub late_entry_minutes: Option<i64>,
-}
-
-/// Sets, raises or lowers the prices of the slots that meet all its conditions. Dates and times are those of the
-/// slot's start, in the venue's time.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, expecting = "struct PriceRule")]
-#[schema(as = NetworkFilePriceRule)]
-pub struct PriceRuleDescription {
-    /// Display name.
-    #[schema(example = "Early bird")]
-    pub name: Option<String>,
-    /// Translations of the name, by BCP 47 language tag.
-    #[serde(default, deserialize_with = "by_language::<_, PriceRuleTranslation>")]
-    #[schema(value_type = BTreeMap<String, PriceRuleTranslation>)]
-    pub translations: Vec<TranslationDescription>,
-    /// Weekdays: `mon`, `tue`, `wed`, `thu`, `fri`, `sat`, `sun`. Default: all.
-    pub days: Option<Vec<String>>,
-    /// The slot starts at this time or later, for example `11:00`. Not for a product of kind `day`.
-    pub from: Option<String>,
-    /// The slot starts before this time, up to `24:00`. If it is earlier than `from`, the span contains midnight.
-    pub to: Option<String>,
-    /// The slot starts on this date or later, for example `2027-07-01`.
-    pub first_day: Option<String>,
-    /// The slot starts on this date or earlier.
-    pub last_day: Option<String>,
-    /// The sale is at least this many calendar days before the slot.
-    pub min_days_ahead: Option<i64>,
-    /// The sale is at most this many calendar days before the slot; 0 is the same day.
-    pub max_days_ahead: Option<i64>,
-    /// At least this share of the slot's places is confirmed, in hundredths of a percent. Holds do not count.
-    pub min_sold_basis_points: Option<i64>,
-    /// The change, in hundredths of a percent of each unit's `price`: -1000 is 10 % less. A rule has either this or
-    /// `prices`.
-    pub basis_points: Option<i64>,
-    /// The slot starts on one of these days, written as in the venue's `closed`.
-    pub dates: Option<Vec<String>>,
-    /// Ids of the units whose prices `basis_points` changes. Default: all.
-    pub units: Option<Vec<String>>,
-    /// Prices in minor units, by unit id. Those of the last matching rule replace the units' own, and changes apply to
-    /// them.
-    #[serde(default)]
-    pub prices: BTreeMap<String, i64>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, expecting = "struct Unit")]
-#[schema(as = NetworkFileUnit)]
-pub struct UnitDescription {
-    /// Unit id.
-    pub id: String,
-    /// Display name. Without one, shops show their own name for the type.
-    pub name: Option<String>,
-    /// Description for visitors.
-    pub description: Option<String>,
-    /// Translations, by BCP 47 language tag.
-    #[serde(default, deserialize_with = "by_language::<_, Translation>")]
-    #[schema(value_type = BTreeMap<String, Translation>)]
-    pub translations: Vec<TranslationDescription>,
-    /// Type in the resellers' standard (OCTO), for example `ADULT`.
-    #[serde(rename = "type")]
-    pub kind: String,
-    /// Price in minor units of the currency, tax included, before price rules.
-    pub price: i64,
-    /// Price rules do not lower the price below this.
-    pub min_price: Option<i64>,
-    /// Price rules do not raise the price above this.
-    pub max_price: Option<i64>,
-    /// Number of people that one unit admits. Default: 1.
-    pub pax: Option<i64>,
-    /// Minimum age in years. Shown to visitors and checked by staff.
-    pub min_age: Option<i64>,
-    /// Maximum age in years. Shown to visitors and checked by staff.
-    pub max_age: Option<i64>,
-    /// Ids of units of this product, of which at least one must be booked for the same slot.
-    #[serde(default)]
-    pub accompanied_by: Vec<String>,
-    /// Maximum quantity in one booking.
-    pub max_quantity: Option<i64>,
-    /// Kind of claim that the visitor must prove, for example `membership`.
-    pub requires: Option<String>,
-    /// Whether staff check an identity card. Default: `false`.
-    pub id_required: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
@@ -449,6 +318,10 @@ pub struct BundleDescription {
     pub units: Vec<BundleUnitDescription>,
     /// ISO 4217 code.
     pub currency: String,
+    /// All visits are within this many consecutive days. Default: no limit.
+    pub within_days: Option<i64>,
+    /// The days on which the first visit can be, written as in a venue's `closed`. Default: all.
+    pub dates: Option<Vec<String>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
@@ -467,7 +340,7 @@ pub struct LegDescription {
 pub struct BundleUnitDescription {
     /// Unit id within the bundle.
     pub id: String,
-    /// Unit id for each venue id.
+    /// Unit id for each leg. The key is `venue` for all legs at a venue, or `venue/product` for one.
     #[serde(deserialize_with = "pairs")]
     #[schema(value_type = BTreeMap<String, String>)]
     pub legs: Vec<(String, String)>,

@@ -10,18 +10,19 @@
 //! settings that came with version 2 of the booking rules. Version 5 appends the settings for orders and the bundles,
 //! version 6 the storefront, version 7 the translations of the city and of the bundles' names, and version 8 price
 //! rules, the products' tax rates, goods and the seller; these four came with version 3 of the rules. Version 9 appends
-//! the seller's billing settings and permits fine tax rates; version 10 seasons, schedules and the prices that
-//! rules set; these two came with version 4 of the rules. A definition is
-//! always written in the oldest version that can represent it. Its revision therefore stays the same in slot plans and
-//! rows, whichever binary encodes it, and older binaries can read it.
+//! the seller's billing settings and permits fine tax rates; version 10 the rules of dates, sales, terms, questions,
+//! passes and doors; these two came with version 4 of the rules.
+//!
+//! A definition is always written in the oldest version that can represent it. Its revision therefore stays the same
+//! in slot plans and rows, whichever binary encodes it, and older binaries can read it.
 
-mod dated;
 mod names;
+mod rules;
 mod sales;
 mod storefront;
 
-use self::dated::{put_dated_settings, read_dated_settings};
 use self::names::{has_translated_names, put_translated_names, read_translated_names};
+use self::rules::{put_museum_rules, read_museum_rules};
 use self::sales::{has_sales_settings, put_billing, put_sales_settings, read_billing, read_sales_settings};
 use self::storefront::{put_storefront, read_storefront};
 use super::bounds::{DEFAULT_BOOK_AHEAD_DAYS, DEFAULT_VOID_MINUTES};
@@ -136,7 +137,7 @@ pub fn encode_venue(venue: &VenueDefinition, out: &mut Vec<u8>) {
         put_billing(&seller.billing, out);
     }
     if version > BILLING_VERSION {
-        put_dated_settings(venue, out);
+        put_museum_rules(venue, out);
     }
 }
 
@@ -144,7 +145,7 @@ pub fn encode_venue(venue: &VenueDefinition, out: &mut Vec<u8>) {
 fn version_of(venue: &VenueDefinition) -> u8 {
     let has_default_window = |product: &ProductDefinition| product.book_ahead_days == DEFAULT_BOOK_AHEAD_DAYS;
     let has_settings = venue.exits_scanned.is_some() || venue.void_minutes != DEFAULT_VOID_MINUTES;
-    if venue.has_dated_settings() {
+    if venue.has_museum_rules() {
         VENUE_VERSION
     } else if venue.has_billing_settings() {
         BILLING_VERSION
@@ -190,25 +191,17 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
     let mut venue = VenueDefinition {
         slug: reader.text()?,
         name: reader.text()?,
-        language: String::new(),
-        texts: Texts::default(),
         city: reader.text()?,
         time_zone: reader.text()?,
         currency: reader.text()?,
         currency_digits: reader.u8("number")?,
         tax_basis_points: reader.u32("number")?,
         building_capacity: reader.u32("number")?,
-        exits_scanned: None,
         void_minutes: DEFAULT_VOID_MINUTES,
-        checkout: Checkout::default(),
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Storefront::default(),
         opening: reader.list(read_opening)?,
         closed: reader.list(|reader| Ok(ServiceDay(i32::from_le_bytes(reader.array("day")?))))?,
         products: reader.list(|reader| read_product(reader, found))?,
+        ..Default::default()
     };
     if has_texts {
         venue.language = reader.text()?;
@@ -238,7 +231,7 @@ pub fn decode_venue(bytes: &[u8]) -> Result<(VenueDefinition, usize), CatalogueD
         seller.billing = read_billing(&mut reader)?;
     }
     if found > BILLING_VERSION {
-        read_dated_settings(&mut reader, &mut venue)?;
+        read_museum_rules(&mut reader, &mut venue)?;
     }
     if version_of(&venue) != found {
         return Err(reader.invalid("version"));
@@ -358,7 +351,6 @@ fn read_product(reader: &mut Reader<'_>, version: u8) -> Result<ProductDefinitio
     let mut product = ProductDefinition {
         slug: reader.text()?,
         name: reader.text()?,
-        texts: Texts::default(),
         kind: {
             let number = reader.u8("kind")?;
             ProductKind::from_number(number).ok_or_else(|| reader.invalid("kind"))?
@@ -377,9 +369,8 @@ fn read_product(reader: &mut Reader<'_>, version: u8) -> Result<ProductDefinitio
         guides: reader.option_u32()?,
         re_entry: reader.flag()?,
         early_entry_minutes: reader.u32("number")?,
-        pricing: Default::default(),
-        schedule: Default::default(),
         units: reader.list(|reader| read_unit(reader, has_texts))?,
+        ..Default::default()
     };
     if has_texts {
         product.texts = read_texts(reader)?;
@@ -393,8 +384,6 @@ fn read_product(reader: &mut Reader<'_>, version: u8) -> Result<ProductDefinitio
 fn read_unit(reader: &mut Reader<'_>, has_texts: bool) -> Result<UnitDefinition, CatalogueDecodeError> {
     let mut unit = UnitDefinition {
         slug: reader.text()?,
-        name: None,
-        texts: Texts::default(),
         kind: reader.text()?,
         price: i64::from_le_bytes(reader.array("price")?),
         pax: reader.u32("number")?,
@@ -404,6 +393,7 @@ fn read_unit(reader: &mut Reader<'_>, has_texts: bool) -> Result<UnitDefinition,
         max_quantity: reader.option_u32()?,
         requires: reader.option(Reader::text)?,
         id_required: reader.flag()?,
+        ..Default::default()
     };
     if has_texts {
         unit.name = reader.option(Reader::text)?;
@@ -416,8 +406,6 @@ fn read_bundle(reader: &mut Reader<'_>) -> Result<BundleDefinition, CatalogueDec
     Ok(BundleDefinition {
         slug: reader.text()?,
         name: reader.text()?,
-        language: String::new(),
-        texts: Texts::default(),
         legs: reader.list(|reader| Ok((reader.text()?, reader.text()?)))?,
         currency: reader.text()?,
         units: reader.list(|reader| {
@@ -428,6 +416,7 @@ fn read_bundle(reader: &mut Reader<'_>) -> Result<BundleDefinition, CatalogueDec
                 shares: reader.list(|reader| Ok(i64::from_le_bytes(reader.array("price")?)))?,
             })
         })?,
+        ..Default::default()
     })
 }
 

@@ -47,6 +47,7 @@ fn unit() -> impl Strategy<Value = UnitDefinition> {
                 max_quantity,
                 requires,
                 id_required,
+                ..Default::default()
             }
         },
     )
@@ -89,9 +90,8 @@ fn product() -> impl Strategy<Value = ProductDefinition> {
                 guides,
                 re_entry: numbers[1] % 2 == 0,
                 early_entry_minutes: numbers[2],
-                pricing: Default::default(),
-                schedule: Default::default(),
                 units,
+                ..Default::default()
             },
         )
 }
@@ -122,6 +122,7 @@ fn checkout() -> impl Strategy<Value = Checkout> {
             legs,
             currency,
             units,
+            ..Default::default()
         },
     );
     let some = (any::<bool>(), any::<u32>(), prop::collection::vec(bundle, 0..2));
@@ -186,17 +187,11 @@ fn with_texts() -> impl Strategy<Value = VenueDefinition> {
                     currency_digits: numbers.0,
                     tax_basis_points: numbers.1,
                     building_capacity: numbers.2,
-                    exits_scanned: None,
                     void_minutes: DEFAULT_VOID_MINUTES,
-                    goods: Vec::new(),
-                    seller: None,
-                    special_days: Vec::new(),
-                    closed_dates: Default::default(),
-                    storefront: Default::default(),
-                    checkout: Default::default(),
                     opening,
                     closed,
                     products,
+                    ..Default::default()
                 }
             },
         )
@@ -213,22 +208,12 @@ pub(crate) fn plain_venue() -> VenueDefinition {
     VenueDefinition {
         slug: "a".into(),
         name: "\u{e9}".into(),
-        language: String::new(),
-        texts: Texts::default(),
-        city: String::new(),
         time_zone: "UTC".into(),
         currency: "EUR".into(),
         currency_digits: 2,
         tax_basis_points: 600,
         building_capacity: 900,
-        exits_scanned: None,
         void_minutes: 15,
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Default::default(),
-        checkout: Default::default(),
         opening: vec![Opening {
             days: 0b100_0001,
             from_minute: 600,
@@ -239,12 +224,10 @@ pub(crate) fn plain_venue() -> VenueDefinition {
         products: vec![ProductDefinition {
             slug: "p".into(),
             name: "P".into(),
-            texts: Texts::default(),
             kind: ProductKind::Guided,
             slot_minutes: 60,
             visit_minutes: 65,
             capacity: 12,
-            last_entry_before_close_minutes: None,
             on_sale: Some(Timestamp(1_800_007_200_000)),
             book_ahead_days: 90,
             hold_minutes: 10,
@@ -253,25 +236,21 @@ pub(crate) fn plain_venue() -> VenueDefinition {
             min_to_run: Some(4),
             cutoff_minutes: 60,
             guides: Some(2),
-            re_entry: false,
             early_entry_minutes: 15,
-            pricing: Default::default(),
-            schedule: Default::default(),
             units: vec![UnitDefinition {
                 slug: "u".into(),
-                name: None,
-                texts: Texts::default(),
                 kind: "ADULT".into(),
                 price: 1400,
                 pax: 1,
                 min_age: Some(18),
-                max_age: None,
                 accompanied_by: vec!["v".into()],
-                max_quantity: None,
                 requires: Some("m".into()),
                 id_required: true,
+                ..Default::default()
             }],
+            ..Default::default()
         }],
+        ..Default::default()
     }
 }
 
@@ -434,8 +413,6 @@ fn the_encoding_of_version_5_does_not_change() {
     let bundle = BundleDefinition {
         slug: "p".to_owned(),
         name: "P".to_owned(),
-        language: String::new(),
-        texts: Texts::default(),
         legs: vec![("a".to_owned(), "b".to_owned())],
         currency: "EUR".to_owned(),
         units: vec![BundleUnitDefinition {
@@ -444,6 +421,7 @@ fn the_encoding_of_version_5_does_not_change() {
             units: vec!["v".to_owned()],
             shares: vec![7],
         }],
+        ..Default::default()
     };
     let venue = VenueDefinition {
         checkout: Checkout {

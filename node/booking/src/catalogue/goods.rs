@@ -1,6 +1,6 @@
-//! What a venue sells without a slot: items, donations and gift cards.
+//! What a venue sells without a slot: items, donations, gift cards and passes.
 
-use super::Texts;
+use super::{Dates, PassDefinition, Stock, Texts};
 use crate::codec::wire::Wire;
 
 /// What kind of thing a good is.
@@ -13,11 +13,15 @@ pub enum GoodKind {
     Donation = 1,
     /// A gift card. Its sale is never taxed: the tax is due when the card is spent.
     GiftCard = 2,
+    /// A pass or an undated ticket.
+    Pass = 3,
+    /// A fee. Only bookings have such lines; a catalogue has no good of this kind.
+    Fee = 4,
 }
 
 impl GoodKind {
-    /// All kinds.
-    pub const ALL: &'static [GoodKind] = &[Self::Item, Self::Donation, Self::GiftCard];
+    /// All kinds that a catalogue can have.
+    pub const ALL: &'static [GoodKind] = &[Self::Item, Self::Donation, Self::GiftCard, Self::Pass];
 
     /// The kind's name in catalogue files, such as `gift_card`.
     #[must_use]
@@ -26,16 +30,19 @@ impl GoodKind {
             Self::Item => "item",
             Self::Donation => "donation",
             Self::GiftCard => "gift_card",
+            Self::Pass => "pass",
+            Self::Fee => "fee",
         }
     }
 
-    /// The kind stored under `number`.
+    /// The kind that a catalogue stores under `number`.
     #[must_use]
     pub const fn from_number(number: u8) -> Option<Self> {
         match number {
             0 => Some(Self::Item),
             1 => Some(Self::Donation),
             2 => Some(Self::GiftCard),
+            3 => Some(Self::Pass),
             _ => None,
         }
     }
@@ -68,6 +75,12 @@ pub struct GoodDefinition {
     pub online: bool,
     /// Months for which a gift card is valid; `None` if it does not expire, and for other kinds.
     pub valid_months: Option<u32>,
+    /// How many can be sold; `None` for no limit.
+    pub stock: Option<Stock>,
+    /// The days for which it is sold: that of the booking's visit, or without one that of the sale. Empty for all.
+    pub dates: Dates,
+    /// The settings of a pass; `None` for other kinds.
+    pub pass: Option<PassDefinition>,
 }
 
 impl GoodDefinition {
@@ -87,6 +100,9 @@ impl GoodDefinition {
             max_quantity: super::bounds::DEFAULT_MAX_GOOD_QUANTITY,
             online: true,
             valid_months: None,
+            stock: None,
+            dates: Dates::default(),
+            pass: None,
         }
     }
 }

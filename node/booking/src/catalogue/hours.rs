@@ -60,6 +60,8 @@ pub struct Schedule {
     pub starts: Vec<Starts>,
     /// Gates admit visitors this many minutes after the end of their slot.
     pub late_entry_minutes: u32,
+    /// Days on which it does not take place, whatever the other fields say.
+    pub closed: Dates,
 }
 
 impl VenueDefinition {
@@ -84,7 +86,7 @@ impl VenueDefinition {
     pub fn hours_of<'a>(&'a self, product: &'a ProductDefinition, day: ServiceDay) -> Vec<&'a Opening> {
         let schedule = &product.schedule;
         match &schedule.opening[..] {
-            _ if !schedule.starts.is_empty() || !schedule.dates.allows(day) => Vec::new(),
+            _ if !schedule.starts.is_empty() || !schedule.allows(day) => Vec::new(),
             [] => self.hours_on(day).collect(),
             _ if self.is_closed(day) => Vec::new(),
             own => own.iter().filter(|opening| opening.is_on(day)).collect(),
@@ -97,7 +99,7 @@ impl VenueDefinition {
         let is_on = move |starts: &&Starts| {
             starts.days >> day.weekday() & 1 == 1
                 && starts.dates.allows(day)
-                && schedule.dates.allows(day)
+                && schedule.allows(day)
                 && !self.is_closed(day)
         };
         let of_day = schedule.starts.iter().filter(is_on);
@@ -128,6 +130,10 @@ impl VenueDefinition {
 }
 
 impl Schedule {
+    fn allows(&self, day: ServiceDay) -> bool {
+        self.dates.allows(day) && !self.closed.contains(day)
+    }
+
     fn has_own_times(&self) -> bool {
         !self.opening.is_empty() || !self.starts.is_empty()
     }

@@ -2,7 +2,7 @@
 //!
 //! These are only the settings. [`crate::pricing`] evaluates them.
 
-use super::{Dates, Texts};
+use super::{Channels, Dates, Texts};
 use crate::time::ServiceDay;
 
 /// The mask of [`PriceRule::days`] with all seven weekdays.
@@ -59,6 +59,10 @@ pub struct PriceRule {
     pub basis_points: i32,
     /// Prices that replace the list prices, by unit id.
     pub prices: Vec<(String, i64)>,
+    /// The sale is in one of these channels.
+    pub channels: Channels,
+    /// The booking has at least this many units in the slot.
+    pub min_quantity: Option<u32>,
 }
 
 impl PriceRule {
@@ -80,6 +84,8 @@ impl PriceRule {
             units: Vec::new(),
             basis_points,
             prices: Vec::new(),
+            channels: Channels::default(),
+            min_quantity: None,
         }
     }
 

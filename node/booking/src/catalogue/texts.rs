@@ -2,8 +2,10 @@
 //!
 //! The booking rules only store them. The router selects the language for each visitor.
 
+use crate::codec::wire::Wire;
+
 /// The description of an item, and translations of its name and description.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub struct Texts {
     /// Description in the venue's language; empty if there is none.
     pub description: String,
@@ -12,7 +14,7 @@ pub struct Texts {
 }
 
 /// Name and description in another language.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct Translation {
     /// Canonical BCP 47 tag.
     pub language: String,

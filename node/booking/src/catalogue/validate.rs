@@ -9,17 +9,24 @@
 //! placeholders is never returned.
 
 mod bundles;
+mod doors;
+mod fees;
 mod fields;
 mod goods;
+mod offer;
 mod opening;
+mod passes;
 mod pricing;
 mod products;
+mod questions;
 mod schedule;
 mod seller;
 mod storefront;
+mod terms;
 #[cfg(test)]
 mod tests;
 mod texts;
+mod units;
 mod urls;
 
 use std::collections::BTreeMap;
@@ -211,6 +218,7 @@ fn venue(at: &str, venue: &VenueDescription, defaults: &Defaults, report: &mut R
         })
         .collect();
     let inherited = goods::Inherited {
+        id: &venue.id,
         language: &language,
         currency_digits,
         tax_basis_points,
@@ -242,6 +250,7 @@ fn venue(at: &str, venue: &VenueDescription, defaults: &Defaults, report: &mut R
         closed_dates,
         products,
         goods,
+        terms: terms::terms(at, venue.refund.as_ref(), venue.change.as_ref(), report),
         seller: seller.map(|seller| seller.of_venue(&venue.id, time_zone)),
     }
 }

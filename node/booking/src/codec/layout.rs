@@ -12,6 +12,8 @@ pub enum Layout {
     Text,
     /// A flag, and the value if the flag is set.
     Optional(&'static Layout),
+    /// An added field: nothing, or a mark with this tag and the value.
+    Added(u8, &'static Layout),
     /// A length and the elements.
     List(&'static Layout),
     /// This many elements.
@@ -46,6 +48,51 @@ pub struct Variant {
 }
 
 impl Layout {
+    /// Checks that a reader can tell each added field of this type from what follows it.
+    ///
+    /// # Panics
+    /// If it cannot. In a constant, that is a compile error.
+    pub const fn assert_unambiguous(&self) {
+        match *self {
+            Self::Fields(mut rest) => {
+                while let [field, others @ ..] = rest {
+                    if let Self::Added(tag, _) = **field {
+                        assert!(
+                            Self::Fields(others).differs_from_mark(tag),
+                            "an added field needs a tag of its own, and a text, list, option, flag or enum after it"
+                        );
+                    }
+                    rest = others;
+                }
+            }
+            Self::Enum { mut variants, .. } => {
+                while let [variant, others @ ..] = variants {
+                    Self::Fields(variant.fields).assert_unambiguous();
+                    variants = others;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether no value of this layout begins with the mark of the added field `tag`.
+    const fn differs_from_mark(&self, tag: u8) -> bool {
+        match *self {
+            Self::Flag | Self::Text | Self::Optional(_) | Self::List(_) => true,
+            Self::Enum { mut variants, .. } => {
+                while let [Variant { number: ..=254, .. }, others @ ..] = variants {
+                    variants = others;
+                }
+                variants.is_empty()
+            }
+            Self::Fields([Self::Added(other, _), rest @ ..]) => {
+                *other != tag && Self::Fields(rest).differs_from_mark(tag)
+            }
+            Self::Fields([first, ..]) => first.differs_from_mark(tag),
+            _ => false,
+        }
+    }
+
     /// Checks that every enum within the layout states the versions of its variants.
     ///
     /// # Panics
@@ -53,7 +100,9 @@ impl Layout {
     pub(crate) const fn assert_versioned(&self) {
         match self {
             Self::Integer(_) | Self::Flag | Self::Text | Self::HandwrittenWithVersions(_) => {}
-            Self::Optional(inner) | Self::List(inner) | Self::Array(_, inner) => inner.assert_versioned(),
+            Self::Optional(inner) | Self::Added(_, inner) | Self::List(inner) | Self::Array(_, inner) => {
+                inner.assert_versioned()
+            }
             Self::Fields(fields) => {
                 let mut rest = *fields;
                 while let [field, others @ ..] = rest {

@@ -15,6 +15,9 @@ use crate::command::Rules;
 /// Lengths of at least this value are written as this byte and a `u32`.
 const LONG_LENGTH: u8 = 255;
 
+/// An added field begins with these bytes and its tag. As a length they would mean 4 GiB, which no input has.
+const ADDED_MARK: [u8; 4] = [LONG_LENGTH, 255, 255, 255];
+
 /// Maximum number of list elements to allocate in advance, because a length in the input may be wrong.
 const MAX_PREALLOCATED: usize = 64;
 
@@ -85,6 +88,16 @@ impl Writer {
     /// Writes a value in the layout of its type.
     pub fn put<T: Wire + ?Sized>(&mut self, value: &T) {
         value.write(self);
+    }
+
+    /// Writes an [added field](macro@Wire), unless it has its default value.
+    #[inline]
+    pub fn put_added<T: Wire + Default + PartialEq>(&mut self, tag: u8, value: &T) {
+        if *value != T::default() {
+            self.raw(&ADDED_MARK);
+            self.put(&tag);
+            self.put(value);
+        }
     }
 }
 
@@ -179,6 +192,19 @@ impl<'a> Reader<'a> {
     /// Reads a value in the layout of its type.
     pub fn take<T: Wire>(&mut self) -> Result<T, CodecError> {
         T::read(self)
+    }
+
+    /// Reads an [added field](macro@Wire), or returns its default value if the input does not have it.
+    #[inline]
+    pub fn take_added<T: Wire + Default>(&mut self, tag: u8) -> Result<T, CodecError> {
+        match self.rest.strip_prefix(&ADDED_MARK) {
+            Some([found, rest @ ..]) if *found == tag => {
+                self.rest = rest;
+                self.needs(Rules::V4);
+                self.take()
+            }
+            _ => Ok(T::default()),
+        }
     }
 
     /// Checks that nothing remains.

@@ -190,3 +190,36 @@ fn wrong_version_and_trailing_bytes_are_reported() {
     assert_eq!(decode_query(&bytes), Err(CodecError::Trailing { bytes: 1 }));
     assert_eq!(decode_query(&[]), Err(CodecError::Truncated));
 }
+
+#[test]
+fn added_field_keeps_the_released_bytes_until_it_is_used() {
+    #[derive(Debug, PartialEq, Wire)]
+    struct Grown {
+        number: u8,
+        #[wire(added = 7)]
+        first: u8,
+        #[wire(added = 8)]
+        second: u8,
+        text: String,
+    }
+    let long = "x".repeat(300);
+    let released = encode(&(1u8, long.clone()));
+    for (second, mark, rules) in [(0, &[][..], Rules::V1), (9, &[255, 255, 255, 255, 8, 9], Rules::V4)] {
+        let (number, first, text) = (1, 0, long.clone());
+        let value = Grown {
+            number,
+            first,
+            second,
+            text,
+        };
+        let bytes = encode(&value);
+        assert_eq!(bytes, [&released[..1], mark, &released[1..]].concat());
+        assert_eq!(decode(&bytes), Ok(value));
+        // A released program refuses the new bytes, and never misreads them.
+        assert_eq!(decode::<(u8, String)>(&bytes).is_ok(), mark.is_empty());
+        let versioned = [&[1], &bytes[..]].concat();
+        let mut reader = wire::Reader::versioned(1, &versioned).unwrap();
+        Grown::skip(&mut reader).unwrap();
+        assert_eq!(reader.rules(), rules);
+    }
+}

@@ -16,25 +16,14 @@ fn plain_venue() -> VenueDefinition {
     VenueDefinition {
         slug: "lisbon-tides".to_owned(),
         name: "Tides".to_owned(),
-        language: String::new(),
-        texts: Default::default(),
         city: "Lisbon".to_owned(),
         time_zone: "Europe/Lisbon".to_owned(),
         currency: "EUR".to_owned(),
         currency_digits: 2,
         tax_basis_points: 600,
         building_capacity: 900,
-        exits_scanned: None,
         void_minutes: 15,
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Default::default(),
-        checkout: Default::default(),
-        opening: Vec::new(),
-        closed: Vec::new(),
-        products: Vec::new(),
+        ..Default::default()
     }
 }
 

@@ -52,6 +52,15 @@ pub(super) fn shapes(layout: &Layout) -> Vec<Encodings> {
             vec![TEXT.with(Clone::clone)]
         }
         Layout::Optional(inner) => repeated(inner, 1),
+        Layout::Added(tag, inner) => {
+            // The bytes of a default value are zeros, and a writer leaves it out.
+            let marked = move |value: Vec<u8>| match value.iter().all(|byte| *byte == 0) {
+                true => Vec::new(),
+                false => [vec![255, 255, 255, 255, tag], value].concat(),
+            };
+            let present = shapes(inner).into_iter().map(|shape| shape.prop_map(marked).boxed());
+            present.chain([Just(Vec::new()).boxed()]).collect()
+        }
         Layout::List(inner) => repeated(inner, 4),
         Layout::Array(count, inner) => concatenated(&vec![inner; count]),
         Layout::Fields(fields) => concatenated(fields),

@@ -68,11 +68,9 @@ impl World {
                 draft.checkout.bundles.push(BundleDefinition {
                     slug: words[1].to_owned(),
                     name: words[1].to_owned(),
-                    language: String::new(),
-                    texts: Default::default(),
                     legs: legs.clone(),
                     currency: draft.currency.clone(),
-                    units: Vec::new(),
+                    ..Default::default()
                 });
             }
         }
@@ -125,8 +123,6 @@ fn venue_definition(words: &[&str]) -> VenueDefinition {
     VenueDefinition {
         slug: words[1].to_owned(),
         name: words[1].to_owned(),
-        language: String::new(),
-        texts: Default::default(),
         city: "Lisbon".to_owned(),
         time_zone: option(words, "zone").unwrap_or("Europe/Lisbon").to_owned(),
         currency: currency.to_owned(),
@@ -135,11 +131,6 @@ fn venue_definition(words: &[&str]) -> VenueDefinition {
         building_capacity: count(words, "building").unwrap_or(900),
         exits_scanned: option(words, "exits").map(|scanned| scanned == "scanned"),
         void_minutes: count(words, "void").unwrap_or(15),
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Default::default(),
         checkout: Checkout {
             payment_required: option(words, "payment") == Some("required"),
             minutes: count(words, "checkout").unwrap_or(checkout.minutes),
@@ -151,8 +142,7 @@ fn venue_definition(words: &[&str]) -> VenueDefinition {
             to_minute: 1080,
             dates: Default::default(),
         }],
-        closed: Vec::new(),
-        products: Vec::new(),
+        ..Default::default()
     }
 }
 
@@ -161,7 +151,6 @@ fn product(words: &[&str]) -> ProductDefinition {
     ProductDefinition {
         slug: words[1].to_owned(),
         name: words[1].to_owned(),
-        texts: Default::default(),
         kind: match words[2] {
             "timed" => ProductKind::Timed,
             "guided" => ProductKind::Guided,
@@ -172,7 +161,6 @@ fn product(words: &[&str]) -> ProductDefinition {
         slot_minutes: 15,
         visit_minutes: 60,
         capacity: 10,
-        last_entry_before_close_minutes: None,
         on_sale: option(words, "on_sale").map(instant),
         book_ahead_days: 90,
         hold_minutes: count(words, "hold").unwrap_or(10),
@@ -187,8 +175,7 @@ fn product(words: &[&str]) -> ProductDefinition {
             tax_basis_points: count(words, "tax"),
             ..Pricing::default()
         },
-        schedule: Default::default(),
-        units: Vec::new(),
+        ..Default::default()
     }
 }
 
@@ -196,17 +183,13 @@ fn product(words: &[&str]) -> ProductDefinition {
 fn unit(words: &[&str]) -> UnitDefinition {
     UnitDefinition {
         slug: words[1].to_owned(),
-        name: None,
-        texts: Default::default(),
         kind: words[1].to_uppercase(),
         price: words[2].parse().unwrap(),
         pax: count(words, "pax").unwrap_or(1),
-        min_age: None,
-        max_age: None,
         accompanied_by: option(words, "with").map_or(Vec::new(), |with| with.split(',').map(str::to_owned).collect()),
         max_quantity: count(words, "max"),
         requires: option(words, "requires").map(str::to_owned),
-        id_required: false,
+        ..Default::default()
     }
 }
 

@@ -66,8 +66,8 @@ pub(crate) fn price(
     let mut goods = Vec::with_capacity(requested.len());
     for line in &requested {
         let (copies, quantity) = match line.good.kind {
-            GoodKind::GiftCard => (line.request.quantity as usize, 1),
-            GoodKind::Item | GoodKind::Donation => (1, line.request.quantity),
+            GoodKind::GiftCard | GoodKind::Pass => (line.request.quantity as usize, 1),
+            GoodKind::Item | GoodKind::Donation | GoodKind::Fee => (1, line.request.quantity),
         };
         if goods.len().saturating_add(copies) > MAX_LINES {
             return Err(too_many_lines());

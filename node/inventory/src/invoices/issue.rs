@@ -168,7 +168,7 @@ fn line(catalogue: &Catalogue, item: u16, sold: &SaleItem) -> DocumentLine {
         ),
         Article::Good { kind, name } => {
             let kind = match kind {
-                GoodKind::Item => LineKind::Item,
+                GoodKind::Item | GoodKind::Pass | GoodKind::Fee => LineKind::Item,
                 GoodKind::Donation => LineKind::Donation,
                 GoodKind::GiftCard => LineKind::GiftCard,
             };

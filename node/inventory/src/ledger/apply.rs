@@ -105,7 +105,7 @@ impl SaleItem {
         match &self.article {
             Article::Visit { .. } => Account::Sales,
             Article::Good { kind, .. } => match kind {
-                GoodKind::Item => Account::Sales,
+                GoodKind::Item | GoodKind::Pass | GoodKind::Fee => Account::Sales,
                 GoodKind::Donation => Account::Donations,
                 GoodKind::GiftCard => Account::GiftCards,
             },

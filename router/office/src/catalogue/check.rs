@@ -35,10 +35,10 @@ pub(super) fn authorize(role: Role, before: &Value, after: &Value) -> Result<(),
 /// Refuses settings that the cluster's nodes cannot store yet. Ignoring them would give other slots, prices or invoices
 /// than they say.
 pub(super) fn version(call: &Call, venue: &VenueDefinition) -> Result<(), Problem> {
-    if venue.has_dated_settings() {
+    if venue.has_museum_rules() {
         let settings = format!(
-            "At {}: `dates`, spans and recurring days in `closed`, `special_days`, a product's `opening`, `starts` and \
-             `late_entry_minutes`, and a price rule's `units` and `prices`",
+            "At {}: `dates` and other recurring days, a product's own times, releases, channels, fees, rules that set \
+             prices, terms, questions, stock, passes and doors",
             venue.slug
         );
         return call.needs_for(&settings, RULES_V4);
@@ -114,7 +114,11 @@ pub(super) fn invalid(code: Code, issues: Vec<Issue>) -> Problem {
 
 /// What a bundle needs of one of its venues, and this definition lacks.
 pub(super) fn lacking(bundle: &BundleDefinition, venue: &VenueDefinition) -> Option<String> {
-    let leg = bundle.legs.iter().position(|(id, _)| *id == venue.slug)?;
+    let mut legs = (0..bundle.legs.len()).filter(|leg| bundle.legs[*leg].0 == venue.slug);
+    legs.find_map(|leg| lacking_for_leg(bundle, leg, venue))
+}
+
+fn lacking_for_leg(bundle: &BundleDefinition, leg: usize, venue: &VenueDefinition) -> Option<String> {
     let wanted = &bundle.legs[leg].1;
     let mut units = bundle.units.iter().filter_map(|unit| unit.units.get(leg));
     match venue.products.iter().find(|product| product.slug == *wanted) {

@@ -4,13 +4,17 @@
 //! Every struct is taken apart completely, so that a new field of a definition does not compile until it is written
 //! here.
 
+mod rules;
+
 use rotunda_booking::catalogue::{
-    Artwork, BasisPoints, Billing, BundleDefinition, BundleUnitDefinition, Checkout, Dates, EVERY_DAY, GoodDefinition,
-    GoodKind, Links, Opening, PriceRule, Pricing, ProductDefinition, ProductKind, Schedule, Seller, Starts, Storefront,
-    Texts, Theme, Translation, UnitDefinition, VenueDefinition, clock_time, weekday_names,
+    Artwork, BasisPoints, Billing, BundleDefinition, BundleUnitDefinition, Checkout, Dates, EVERY_DAY, Form,
+    GoodDefinition, GoodKind, Links, Offer, Opening, PriceRule, Pricing, ProductDefinition, ProductKind,
+    RatioDescription, Schedule, Seller, Starts, Stock, Storefront, Terms, Texts, Theme, Translation, UnitDefinition,
+    UnitRules, VenueDefinition, clock_time, weekday_names,
 };
 use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
+use rotunda_sales::catalogue::rules::ReleaseBatch;
 use serde_json::{Map, Value, json};
 
 /// One element of a file's `venues`.
@@ -37,6 +41,7 @@ pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
         products,
         goods,
         seller,
+        terms: Terms { refund, change },
     } = definition;
     let Checkout {
         payment_required,
@@ -79,6 +84,8 @@ pub(super) fn venue(definition: &VenueDefinition) -> Result<Value, Problem> {
         "theme": theme.as_ref().map(self::theme),
         "links": present(json!({ "terms": terms, "privacy": privacy, "imprint": imprint })),
         "seller": seller.as_ref().map(self::seller),
+        "refund": refund.as_deref().map(rules::terms),
+        "change": change.as_deref().map(rules::terms),
         "special_days": special_days.iter().map(hours).collect::<Value>(),
     }));
     // These lists are written even if they are empty: a file needs some of them, and an edit adds to the others.
@@ -138,12 +145,24 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         units,
         pricing,
         schedule,
+        offer,
+        fees,
+        terms: Terms { refund, change },
+        form: Form { names, questions },
+        doors,
     } = product;
+    let Offer {
+        channels,
+        keep,
+        min_notice_hours,
+        release,
+    } = offer;
     let Schedule {
         dates,
         opening,
         starts,
         late_entry_minutes,
+        closed,
     } = schedule;
     let Pricing {
         tax_basis_points,
@@ -156,7 +175,20 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         text.truncate(text.len().saturating_sub("+00:00".len()));
         text.strip_suffix(":00").unwrap_or(&text).to_owned()
     });
-    present(json!({
+    let of_sale = json!({
+        "closed": closed.texts(),
+        "min_notice_hours": (*min_notice_hours > 0).then_some(min_notice_hours),
+        "release": release.iter().map(ReleaseBatch::from).collect::<Vec<_>>(),
+        "channels": channels.names(),
+        "keep": keep.iter().map(|(channel, places)| (channel.as_str(), *places)).collect::<Value>(),
+        "fees": fees.iter().map(rules::fee).collect::<Value>(),
+        "refund": refund.as_deref().map(rules::terms),
+        "change": change.as_deref().map(rules::terms),
+        "names": names.map(|names| names.as_str()),
+        "questions": questions.iter().map(rules::question).collect::<Value>(),
+        "doors": doors.iter().map(rules::door).collect::<Value>(),
+    });
+    let product = json!({
         "id": slug,
         "name": name,
         "description": unless_empty(&texts.description),
@@ -184,7 +216,8 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         "tax_basis_points": tax_basis_points.map(rate),
         "price_rules": rules.iter().map(price_rule).collect::<Value>(),
         "units": units.iter().map(|one| unit(one, pricing)).collect::<Value>(),
-    }))
+    });
+    joined(product, of_sale)
 }
 
 fn unit(unit: &UnitDefinition, pricing: &Pricing) -> Value {
@@ -201,7 +234,14 @@ fn unit(unit: &UnitDefinition, pricing: &Pricing) -> Value {
         max_quantity,
         requires,
         id_required,
+        rules,
     } = unit;
+    let UnitRules {
+        channels,
+        max_pax,
+        max_per,
+        suggested_price,
+    } = rules;
     let limits = pricing.limits_of(slug);
     present(json!({
         "id": slug,
@@ -219,6 +259,10 @@ fn unit(unit: &UnitDefinition, pricing: &Pricing) -> Value {
         "max_quantity": max_quantity,
         "requires": requires,
         "id_required": id_required.then_some(true),
+        "channels": channels.names(),
+        "max_pax": max_pax,
+        "max_per": max_per.iter().map(|(id, ratio)| (id, RatioDescription::from(*ratio).0)).collect::<Value>(),
+        "suggested_price": suggested_price,
     }))
 }
 
@@ -238,6 +282,8 @@ fn price_rule(rule: &PriceRule) -> Value {
         units,
         basis_points,
         prices,
+        channels,
+        min_quantity,
     } = rule;
     let always = PriceRule::always(0);
     present(json!({
@@ -252,6 +298,8 @@ fn price_rule(rule: &PriceRule) -> Value {
         "max_days_ahead": max_days_ahead,
         "min_sold_basis_points": min_sold_basis_points,
         "dates": dates.texts(),
+        "channels": channels.names(),
+        "min_quantity": min_quantity,
         "units": units,
         "basis_points": prices.is_empty().then_some(basis_points),
         "prices": prices.iter().cloned().collect::<Value>(),
@@ -272,8 +320,12 @@ fn good(good: &GoodDefinition) -> Value {
         max_quantity,
         online,
         valid_months,
+        stock,
+        dates,
+        pass,
     } = good;
-    present(json!({
+    let (stock, stock_per_day) = Stock::fields(*stock);
+    let good = json!({
         "id": slug,
         "name": name,
         "description": unless_empty(&texts.description),
@@ -287,7 +339,11 @@ fn good(good: &GoodDefinition) -> Value {
         "max_quantity": max_quantity,
         "online": online,
         "valid_months": valid_months,
-    }))
+        "stock": stock,
+        "stock_per_day": stock_per_day,
+        "dates": dates.texts(),
+    });
+    joined(good, pass.as_ref().map(rules::pass).unwrap_or_default())
 }
 
 fn seller(seller: &Seller) -> Value {
@@ -363,6 +419,8 @@ pub(super) fn bundle(bundle: &BundleDefinition) -> Value {
         legs,
         currency,
         units,
+        within_days,
+        dates,
     } = bundle;
     let unit = |BundleUnitDefinition {
                     slug,
@@ -370,7 +428,12 @@ pub(super) fn bundle(bundle: &BundleDefinition) -> Value {
                     units,
                     shares: _,
                 }: &BundleUnitDefinition| {
-        let venues = legs.iter().map(|(venue, _)| venue.clone());
+        let venues = legs
+            .iter()
+            .map(|(venue, product)| match bundle.has_several_legs_at(venue) {
+                true => format!("{venue}/{product}"),
+                false => venue.clone(),
+            });
         json!({ "id": slug, "price": price, "legs": venues.zip(units.iter().cloned()).collect::<Value>() })
     };
     let leg = |(venue, product): &(String, String)| json!({ "venue": venue, "product": product });
@@ -380,6 +443,8 @@ pub(super) fn bundle(bundle: &BundleDefinition) -> Value {
         "translations": translations(texts),
         "legs": legs.iter().map(leg).collect::<Value>(),
         "currency": currency,
+        "within_days": within_days,
+        "dates": dates.texts(),
         "units": units.iter().map(unit).collect::<Value>(),
     }))
 }
@@ -400,6 +465,14 @@ fn translations(texts: &Texts) -> Value {
 
 fn unless_empty(text: &str) -> Option<&str> {
     Some(text).filter(|text| !text.is_empty())
+}
+
+/// The [`present`] fields of two objects.
+fn joined(mut object: Value, more: Value) -> Value {
+    if let (Value::Object(fields), Value::Object(more)) = (&mut object, more) {
+        fields.extend(more);
+    }
+    present(object)
 }
 
 /// Removes the fields of an object that are null, or an empty list or object.

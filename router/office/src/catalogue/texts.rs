@@ -25,6 +25,25 @@ pub(crate) fn normalize(network: &mut NetworkDescription) {
             for rule in &mut product.price_rules {
                 normalize_texts(&mut rule.name, &mut rule.translations);
             }
+            for fee in &mut product.fees {
+                normalize_text(&mut fee.name);
+                normalize_texts(&mut None, &mut fee.translations);
+            }
+            for door in &mut product.doors {
+                normalize_texts(&mut door.name, &mut door.translations);
+            }
+            for question in &mut product.questions {
+                let own = (&mut question.label, &mut question.description, &mut question.options);
+                let translated = question.translations.values_mut();
+                let translated = translated.map(|texts| (&mut texts.label, &mut texts.description, &mut texts.options));
+                for (label, description, options) in translated.chain([own]) {
+                    options
+                        .iter_mut()
+                        .chain(description)
+                        .chain([label])
+                        .for_each(normalize_text);
+                }
+            }
             for unit in &mut product.units {
                 unit.name.iter_mut().for_each(normalize_text);
                 normalize_texts(&mut unit.description, &mut unit.translations);

@@ -1,7 +1,7 @@
 //! Invented orders, for the validation and the preview of templates, and for tests. Their codes admit nobody.
 
 use rotunda_booking::calendar_entries::CalendarEntry;
-use rotunda_booking::catalogue::{Checkout, GoodKind, Links, Storefront, Texts, VenueDefinition};
+use rotunda_booking::catalogue::{GoodKind, Links, Storefront, VenueDefinition};
 use rotunda_booking::command::Channel;
 use rotunda_booking::goods::{FIRST_LINE, GoodView};
 use rotunda_booking::ids::{BookingId, SlotRef, TicketId, VenueNo};
@@ -59,20 +59,13 @@ pub fn venue() -> VenueDefinition {
         slug: "sample".to_owned(),
         name: "Sample Museum".to_owned(),
         language: "en".to_owned(),
-        texts: Texts::default(),
         city: "Lisbon".to_owned(),
         time_zone: "Europe/Lisbon".to_owned(),
         currency: "EUR".to_owned(),
         currency_digits: 2,
         tax_basis_points: 600,
         building_capacity: 100,
-        exits_scanned: None,
         void_minutes: 0,
-        checkout: Checkout::default(),
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
         storefront: Storefront {
             network_name: Some("Sample Museums".to_owned()),
             address: Some("Rua do Museu 1, Lisboa".to_owned()),
@@ -82,9 +75,7 @@ pub fn venue() -> VenueDefinition {
             },
             ..Storefront::default()
         },
-        opening: Vec::new(),
-        closed: Vec::new(),
-        products: Vec::new(),
+        ..Default::default()
     }
 }
 

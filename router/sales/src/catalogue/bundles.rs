@@ -31,6 +31,12 @@ pub(crate) struct Bundle<'a> {
     units: Vec<BundleUnit<'a>>,
     /// Whether an order can contain the bundle. It cannot if its museums sell in several currencies.
     can_be_ordered: bool,
+    /// All visits are within this many consecutive days.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    within_days: Option<u32>,
+    /// The days on which the first visit can be, in the notation of the catalogue file; missing for all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    dates: Vec<String>,
 }
 
 /// A museum of a bundle.
@@ -74,6 +80,8 @@ impl<'a> Bundle<'a> {
             venues: venues.collect(),
             units: units.collect(),
             can_be_ordered: bundle.can_be_sold(),
+            within_days: bundle.within_days,
+            dates: bundle.dates.texts(),
         }
     }
 }

@@ -2,7 +2,7 @@
 //! them, and their JSON in the requests and responses of bookings and orders.
 
 use axum::response::Response;
-use rotunda_booking::catalogue::{GoodDefinition, GoodKind, VenueDefinition, tax_rate};
+use rotunda_booking::catalogue::{GoodDefinition, GoodKind, Stock, VenueDefinition, tax_rate};
 use rotunda_booking::command::HoldExtras;
 use rotunda_booking::goods::{self, FIRST_LINE, GoodRequest, GoodView, MAX_LINES};
 use rotunda_booking::outcome::RefusalCode;
@@ -66,6 +66,36 @@ pub(crate) struct Good<'a> {
     /// For a gift card: months for which it is valid. Missing if it does not expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_months: Option<u32>,
+    /// How many can be sold in all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stock: Option<u32>,
+    /// How many can be sold for each day.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stock_per_day: Option<u32>,
+    /// The days for which it is sold, in the notation of the catalogue file; missing for all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    dates: Vec<String>,
+    /// For a pass: ids of the venues that admit it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    venues: Option<&'a [String]>,
+    /// For a pass: ids of the products at whose gates it admits; missing for all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    products: Option<&'a [String]>,
+    /// For a pass: its first scan is at most this many days after the sale.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    use_within_days: Option<u32>,
+    /// For a pass: the number of consecutive days on which it admits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    days: Option<u32>,
+    /// For a pass: its days begin with the `first_scan` or the `sale`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    valid_from: Option<&'static str>,
+    /// For a pass: `once_per_venue` or `once_per_day`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    entries: Option<&'static str>,
+    /// For a pass: whether staff check a proof.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    id_required: bool,
 }
 
 /// The kind of a good.
@@ -79,6 +109,10 @@ pub(crate) enum GoodKindName {
     Donation,
     /// A gift card. It gets its code when it is paid.
     GiftCard,
+    /// A pass or an undated ticket.
+    Pass,
+    /// A fee. Only bookings have this kind.
+    Fee,
 }
 
 impl From<GoodKind> for GoodKindName {
@@ -87,6 +121,8 @@ impl From<GoodKind> for GoodKindName {
             GoodKind::Item => Self::Item,
             GoodKind::Donation => Self::Donation,
             GoodKind::GiftCard => Self::GiftCard,
+            GoodKind::Pass => Self::Pass,
+            GoodKind::Fee => Self::Fee,
         }
     }
 }
@@ -129,6 +165,8 @@ impl<'a> Good<'a> {
         let texts = localizer.texts(&venue.language, &good.name, &good.texts);
         let money = |amount| Money::new(amount, &venue.currency);
         let bound = |amount| good.price.is_none().then(|| money(amount));
+        let (stock, stock_per_day) = Stock::fields(good.stock);
+        let pass = good.pass.as_ref();
         Self {
             id: &good.slug,
             kind: good.kind.into(),
@@ -143,6 +181,16 @@ impl<'a> Good<'a> {
             max_quantity: good.max_quantity,
             online: good.online,
             valid_months: good.valid_months,
+            stock,
+            stock_per_day,
+            dates: good.dates.texts(),
+            venues: pass.map(|pass| &pass.venues[..]),
+            products: pass.map(|pass| &pass.products[..]).filter(|ids| !ids.is_empty()),
+            use_within_days: pass.map(|pass| pass.use_within_days),
+            days: pass.map(|pass| pass.days),
+            valid_from: pass.map(|pass| pass.valid_from.as_str()),
+            entries: pass.map(|pass| pass.entries.as_str()),
+            id_required: pass.is_some_and(|pass| pass.id_required),
         }
     }
 }

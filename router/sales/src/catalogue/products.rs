@@ -2,11 +2,13 @@
 //! second old; see `catalogue_cache`.
 
 mod price_rule;
+mod unit;
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use axum::response::Response;
-use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition, VenueDefinition, tax_rate};
+use rotunda_booking::catalogue::{ProductDefinition, VenueDefinition, tax_rate};
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::call::{Call, PathParams, json_with_etag, json_with_weak_etag};
 use rotunda_front::idempotency::Fingerprint;
@@ -17,8 +19,11 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use self::price_rule::PriceRule;
+use self::unit::Unit;
 use super::hours::{OpeningHours, StartTimes};
+use super::rules::{ProductDoor, ProductFee, ProductQuestion, ReleaseBatch};
 use super::search::{self, SearchRequest, price_from};
+use super::terms::TermsView;
 use super::venues::{as_of, venue_catalogue};
 use crate::views::{AsOf, Money};
 
@@ -141,52 +146,39 @@ pub(crate) struct Product<'a> {
     /// Gates admit visitors this many minutes after the end of their slot; missing if they do not.
     #[serde(skip_serializing_if = "Option::is_none")]
     late_entry_minutes: Option<u32>,
-}
-
-/// A unit: a ticket type of a product.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Unit<'a> {
-    /// Unit id.
-    id: &'a str,
-    /// Name, if the catalogue has one. Otherwise shops show their own name for the `type`.
+    /// Days on which the product does not take place, in the notation of the catalogue file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    closed: Vec<String>,
+    /// Visitors book at least this many hours before the slot.
     #[serde(skip_serializing_if = "Option::is_none")]
-    name: Option<&'a str>,
-    /// Language of name and description, as a BCP 47 tag.
+    min_notice_hours: Option<u32>,
+    /// When a day's places go on sale for visitors; missing if `book_ahead_days` decides.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    release: Vec<ReleaseBatch>,
+    /// The only channels that sell it; missing for all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    channels: Vec<&'static str>,
+    /// Places of each slot that only one channel sells, by channel.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    keep: BTreeMap<&'static str, u32>,
+    /// Booking fees.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    fees: Vec<ProductFee<'a>>,
+    /// The terms of cancelling; missing if it is free until the slot begins.
     #[serde(skip_serializing_if = "Option::is_none")]
-    language: Option<&'a str>,
-    /// Description, in the chosen language.
+    refund: Option<TermsView>,
+    /// The terms of changing the visit; missing if it is free until the slot begins.
     #[serde(skip_serializing_if = "Option::is_none")]
-    description: Option<&'a str>,
-    /// Unit type as resellers use it, for example `ADULT`.
-    #[serde(rename = "type")]
-    kind: &'a str,
-    price: Money<'static>,
-    /// Price rules do not lower the price below this.
+    change: Option<TermsView>,
+    /// Whose names are needed: `buyer` or `each`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    min_price: Option<Money<'static>>,
-    /// Price rules do not raise the price above this.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    max_price: Option<Money<'static>>,
-    /// Number of people that one unit admits. Each of them gets a ticket.
-    pax: u32,
-    /// Minimum age in years.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    min_age: Option<u32>,
-    /// Maximum age in years.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    max_age: Option<u32>,
-    /// Ids of units of which at least one must be booked for the same slot.
-    #[serde(skip_serializing_if = "<[String]>::is_empty")]
-    accompanied_by: &'a [String],
-    /// Maximum quantity in one booking.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    max_quantity: Option<u32>,
-    /// What the visitor must have, such as a membership.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    requires: Option<&'a str>,
-    /// Whether the visitor must show an identity card.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    id_required: bool,
+    names: Option<&'static str>,
+    /// Questions for the buyer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    questions: Vec<ProductQuestion<'a>>,
+    /// The doors at each of which a ticket admits once.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    doors: Vec<ProductDoor<'a>>,
 }
 
 /// Search the products of all venues.
@@ -343,6 +335,8 @@ impl<'a> Product<'a> {
         localizer: &mut Localizer,
     ) -> Self {
         let texts = localizer.texts(&venue.language, &product.name, &product.texts);
+        let (offer, terms) = (&product.offer, product.terms_at(venue));
+        let (fees, questions, doors) = (product.fees.iter(), product.form.questions.iter(), product.doors.iter());
         Self {
             id: &product.slug,
             name: texts.name,
@@ -374,39 +368,19 @@ impl<'a> Product<'a> {
             opening: OpeningHours::list(&product.schedule.opening),
             starts: product.schedule.starts.iter().map(StartTimes::from).collect(),
             late_entry_minutes: Some(product.schedule.late_entry_minutes).filter(|&minutes| minutes > 0),
-        }
-    }
-}
-
-impl<'a> Unit<'a> {
-    fn new(
-        venue: &'a VenueDefinition,
-        product: &ProductDefinition,
-        unit: &'a UnitDefinition,
-        localizer: &mut Localizer,
-    ) -> Self {
-        let limits = product.pricing.limits_of(&unit.slug);
-        let money = |amount| Money::owned(amount, &venue.currency);
-        // A unit without a name of its own may have a translated name.
-        let has_no_texts = unit.name.is_none() && unit.texts.is_empty();
-        let name = unit.name.as_deref().unwrap_or_default();
-        let texts = (!has_no_texts).then(|| localizer.texts(&venue.language, name, &unit.texts));
-        Self {
-            id: &unit.slug,
-            name: texts.map(|texts| texts.name).filter(|name| !name.is_empty()),
-            language: texts.and_then(|texts| texts.language),
-            description: texts.and_then(|texts| texts.description),
-            kind: &unit.kind,
-            price: money(unit.price),
-            min_price: limits.and_then(|limits| limits.min_price).map(money),
-            max_price: limits.and_then(|limits| limits.max_price).map(money),
-            pax: unit.pax,
-            min_age: unit.min_age,
-            max_age: unit.max_age,
-            accompanied_by: &unit.accompanied_by,
-            max_quantity: unit.max_quantity,
-            requires: unit.requires.as_deref(),
-            id_required: unit.id_required,
+            closed: product.schedule.closed.texts(),
+            min_notice_hours: Some(offer.min_notice_hours).filter(|&hours| hours > 0),
+            release: offer.release.iter().map(ReleaseBatch::from).collect(),
+            channels: offer.channels.names(),
+            keep: offer.keep.iter().map(|kept| (kept.0.as_str(), kept.1)).collect(),
+            fees: fees.map(|fee| ProductFee::new(venue, fee, localizer)).collect(),
+            refund: terms.refund.map(|steps| TermsView::new(&steps, &venue.currency)),
+            change: terms.change.map(|steps| TermsView::new(&steps, &venue.currency)),
+            names: product.form.names.map(|names| names.as_str()),
+            questions: questions
+                .map(|one| ProductQuestion::new(venue, one, localizer))
+                .collect(),
+            doors: doors.map(|door| ProductDoor::new(venue, door, localizer)).collect(),
         }
     }
 }

@@ -66,67 +66,44 @@ pub(crate) fn founding(venue: VenueNo) -> [Operation; 2] {
 fn definition(venue: VenueNo) -> VenueDefinition {
     let unit = UnitDefinition {
         slug: "adult".to_owned(),
-        name: None,
-        texts: Default::default(),
         kind: "ADULT".to_owned(),
         price: [1_400, 1_200, 900][venue.0 as usize - 1],
         pax: 1,
-        min_age: None,
-        max_age: None,
-        accompanied_by: Vec::new(),
-        max_quantity: None,
-        requires: None,
-        id_required: false,
+        ..Default::default()
     };
     let product = ProductDefinition {
         slug: "general".to_owned(),
         name: "General admission".to_owned(),
-        texts: Default::default(),
         kind: ProductKind::Timed,
         slot_minutes: 60,
         visit_minutes: 60,
         capacity: PLACES,
-        last_entry_before_close_minutes: None,
-        on_sale: None,
         book_ahead_days: 90,
         hold_minutes: 10,
         min_units_per_booking: 1,
         max_units_per_booking: 20,
-        min_to_run: None,
         cutoff_minutes: 60,
-        guides: None,
-        re_entry: false,
         early_entry_minutes: 15,
-        pricing: Default::default(),
-        schedule: Default::default(),
         units: vec![unit],
+        ..Default::default()
     };
     VenueDefinition {
         slug: slug(venue).to_owned(),
         name: slug(venue).to_owned(),
-        language: String::new(),
-        texts: Default::default(),
         city: "Lisbon".to_owned(),
         time_zone: "Europe/Lisbon".to_owned(),
         currency: "EUR".to_owned(),
         currency_digits: 2,
         tax_basis_points: 600,
         building_capacity: 1_000,
-        exits_scanned: None,
         void_minutes: 15,
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Default::default(),
         checkout: Checkout {
             payment_required: true,
             minutes: 30,
             bundles: if venue == COACHES { Vec::new() } else { vec![pass()] },
         },
-        opening: Vec::new(),
-        closed: Vec::new(),
         products: vec![product],
+        ..Default::default()
     }
 }
 
@@ -136,8 +113,6 @@ fn pass() -> BundleDefinition {
     BundleDefinition {
         slug: "lisbon-pass".to_owned(),
         name: "Lisbon Pass".to_owned(),
-        language: String::new(),
-        texts: Default::default(),
         legs: vec![leg(TIDES), leg(AZULEJO)],
         currency: "EUR".to_owned(),
         units: vec![BundleUnitDefinition {
@@ -146,5 +121,6 @@ fn pass() -> BundleDefinition {
             units: vec!["adult".to_owned(); 2],
             shares: shares.to_vec(),
         }],
+        ..Default::default()
     }
 }

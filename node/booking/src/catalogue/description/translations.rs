@@ -96,17 +96,17 @@ impl From<BundleTranslation> for TranslationDescription {
     }
 }
 
-/// A price rule's name in another language.
+/// The name of a price rule, fee or door in another language.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = NetworkFilePriceRuleTranslation)]
-pub(super) struct PriceRuleTranslation {
+pub(super) struct NameTranslation {
     /// Translated name.
     name: String,
 }
 
-impl From<PriceRuleTranslation> for TranslationDescription {
-    fn from(texts: PriceRuleTranslation) -> Self {
+impl From<NameTranslation> for TranslationDescription {
+    fn from(texts: NameTranslation) -> Self {
         Self {
             name: Some(texts.name),
             ..Self::default()

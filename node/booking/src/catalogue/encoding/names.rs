@@ -39,7 +39,7 @@ mod tests {
     use super::super::decode_venue;
     use super::super::tests::{encoded, hex, plain_venue};
     use super::*;
-    use crate::catalogue::{Texts, Translation};
+    use crate::catalogue::Translation;
 
     #[test]
     fn the_encoding_of_version_7_does_not_change() {
@@ -48,11 +48,8 @@ mod tests {
         venue.checkout.bundles = vec![BundleDefinition {
             slug: "p".into(),
             name: "P".into(),
-            language: String::new(),
-            texts: Texts::default(),
-            legs: Vec::new(),
             currency: "EUR".into(),
-            units: Vec::new(),
+            ..Default::default()
         }];
         let untranslated = hex(&encoded(&venue));
         assert_eq!(&untranslated[..2], "06");

@@ -141,6 +141,9 @@ fn read_good(reader: &mut Reader<'_>) -> Result<GoodDefinition, CatalogueDecodeE
         max_quantity: reader.u32("number")?,
         online: reader.flag()?,
         valid_months: reader.option_u32()?,
+        stock: None,
+        dates: Default::default(),
+        pass: None,
     })
 }
 

@@ -1,10 +1,10 @@
-//! Validates bundles: offers that cover several venues, with one product ("leg") of each.
+//! Validates bundles: offers that cover several products ("legs").
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::fields::{Report, pointer_segment};
 use super::{currency, texts};
-use crate::catalogue::bounds::{MAX_LEGS, MAX_PRICE, MAX_UNITS};
+use crate::catalogue::bounds::{MAX_BOOK_AHEAD_DAYS, MAX_LEGS, MAX_PRICE, MAX_UNITS};
 use crate::catalogue::{
     BundleDefinition, BundleDescription, BundleUnitDefinition, BundleUnitDescription, LegDescription,
     ProductDescription, VenueDescription,
@@ -25,23 +25,17 @@ pub(super) fn bundle(
     if bundle.legs.len() < 2 {
         report.add(
             &legs_at,
-            "a bundle needs at least two venues; add a leg, or sell a product instead",
+            "a bundle needs at least two products; add a leg, or sell a product instead",
         );
     }
     report.at_most(&legs_at, bundle.legs.len(), MAX_LEGS, "legs");
     // The product of each leg, if it exists.
-    let mut products: BTreeMap<&str, Option<&ProductDescription>> = BTreeMap::new();
+    let mut products = Vec::new();
     for (index, leg) in bundle.legs.iter().take(MAX_LEGS).enumerate() {
         let at = format!("{legs_at}/{index}");
-        if products.contains_key(leg.venue.as_str()) {
-            report.add(
-                format!("{at}/venue"),
-                format!(
-                    "{:?} already has a leg; a bundle can contain each venue only once",
-                    leg.venue
-                ),
-            );
-            continue;
+        if bundle.legs[..index].contains(leg) {
+            let detail = format!("{:?} already has a leg with this product; remove one", leg.venue);
+            report.add(format!("{at}/venue"), detail);
         }
         let venue = venues.get(leg.venue.as_str());
         let product = venue.and_then(|venue| venue.products.iter().find(|product| product.id == leg.product));
@@ -57,7 +51,7 @@ pub(super) fn bundle(
             );
             report.add(format!("{at}/product"), detail);
         }
-        products.insert(&leg.venue, product);
+        products.push(product);
     }
     currency(&format!("{at}/currency"), &bundle.currency, report);
     let units_at = format!("{at}/units");
@@ -92,6 +86,8 @@ pub(super) fn bundle(
             .map(|leg| (leg.venue.clone(), leg.product.clone()))
             .collect(),
         currency: bundle.currency.clone(),
+        within_days: report.optional(format!("{at}/within_days"), bundle.within_days, 1..=MAX_BOOK_AHEAD_DAYS),
+        dates: super::opening::dates(at, bundle.dates.as_deref(), report),
         units,
     }
 }
@@ -100,14 +96,13 @@ pub(super) fn bundle(
 fn shares(
     unit: &BundleUnitDefinition,
     bundle: &BundleDescription,
-    products: &BTreeMap<&str, Option<&ProductDescription>>,
+    products: &[Option<&ProductDescription>],
 ) -> Vec<i64> {
-    let price_alone = |(leg, unit): (&LegDescription, &String)| {
-        let product = products.get(leg.venue.as_str()).copied().flatten();
+    let price_alone = |(product, unit): (&Option<&ProductDescription>, &String)| {
         let known = product.and_then(|product| product.units.iter().find(|known| known.id == *unit));
         known.map_or(0, |known| known.price.clamp(0, MAX_PRICE))
     };
-    let weights: Vec<i64> = bundle.legs.iter().zip(&unit.units).map(price_alone).collect();
+    let weights: Vec<i64> = products.iter().zip(&unit.units).map(price_alone).collect();
     // A museum refunds its own share, so a provider must take each of them.
     let step = money::Payable::of(&bundle.currency).step;
     money::split_in_steps(unit.price.clamp(0, MAX_PRICE), &weights, step)
@@ -118,43 +113,40 @@ fn unit(
     at: &str,
     unit: &BundleUnitDescription,
     bundle: &BundleDescription,
-    products: &BTreeMap<&str, Option<&ProductDescription>>,
+    products: &[Option<&ProductDescription>],
     report: &mut Report,
 ) -> BundleUnitDefinition {
     let legs_at = format!("{at}/legs");
-    for (index, (venue, unit_of_leg)) in unit.legs.iter().enumerate() {
-        let at = format!("{legs_at}/{}", pointer_segment(venue));
-        if unit.legs[..index].iter().any(|(earlier, _)| earlier == venue) {
-            report.add(at, format!("lists {venue:?} twice; remove one"));
-            continue;
-        }
-        match products.get(venue.as_str()) {
-            // A leg beyond [`MAX_LEGS`], which was not checked.
-            None if bundle.legs.iter().any(|leg| leg.venue == *venue) => {}
-            None => report.add(
-                at,
-                format!("the bundle has no leg at {venue:?}; remove this entry, or add the leg"),
-            ),
-            // The leg's unknown product is reported at the leg.
-            Some(None) => {}
-            Some(Some(product)) if product.units.iter().any(|unit| unit.id == *unit_of_leg) => {}
-            Some(Some(product)) => report.add(
-                at,
-                format!(
-                    "product {:?} of {venue:?} has no unit {unit_of_leg:?}; name one of its units",
-                    product.id
-                ),
-            ),
+    let key_at = |key: &str| format!("{legs_at}/{}", pointer_segment(key));
+    // The keys that name a leg, the more specific first.
+    let keys = |leg: &LegDescription| [format!("{}/{}", leg.venue, leg.product), leg.venue.clone()];
+    let known: BTreeSet<String> = bundle.legs.iter().flat_map(keys).collect();
+    for (index, (key, _)) in unit.legs.iter().enumerate() {
+        if unit.legs[..index].iter().any(|(earlier, _)| earlier == key) {
+            report.add(key_at(key), format!("lists {key:?} twice; remove one"));
+        } else if !known.contains(key) {
+            report.add(
+                key_at(key),
+                format!("the bundle has no leg at {key:?}; remove this entry, or add the leg"),
+            );
         }
     }
     let mut units = Vec::new();
-    for leg in &bundle.legs {
-        match unit.legs.iter().find(|(venue, _)| *venue == leg.venue) {
-            Some((_, unit)) => units.push(unit.clone()),
-            None => {
-                report.add(&legs_at, format!("has no unit for the leg at {:?}; add one", leg.venue));
-            }
+    for (leg, product) in bundle.legs.iter().zip(products) {
+        let entry = |wanted: String| unit.legs.iter().find(|(key, _)| *key == wanted);
+        let Some((key, id)) = keys(leg).into_iter().find_map(entry) else {
+            report.add(&legs_at, format!("has no unit for the leg at {:?}; add one", leg.venue));
+            continue;
+        };
+        // An unknown product is reported at the leg.
+        if product.is_some_and(|product| product.units.iter().all(|unit| unit.id != *id)) {
+            let LegDescription { venue, product } = leg;
+            report.add(
+                key_at(key),
+                format!("product {product:?} of {venue:?} has no unit {id:?}; name one of its units"),
+            );
         }
+        units.push(id.clone());
     }
     if !(0..=MAX_PRICE).contains(&unit.price) {
         let detail = format!(

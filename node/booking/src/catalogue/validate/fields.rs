@@ -107,6 +107,39 @@ impl Report {
         }
     }
 
+    /// Checks a list of at most `bound` items, which `what` names. `check` gets the pointer of each.
+    pub(super) fn each<D, T>(
+        &mut self,
+        at: &str,
+        items: &[D],
+        (bound, what): (usize, &str),
+        mut check: impl FnMut(&str, &D, &mut Self) -> T,
+    ) -> Vec<T> {
+        self.at_most(at, items.len(), bound, what);
+        let items = items.iter().take(bound).enumerate();
+        items
+            .map(|(index, item)| check(&format!("{at}/{index}"), item, self))
+            .collect()
+    }
+
+    /// Finds the value that has this word. Ids have hyphens, so people also write `yes-no` for `yes_no`.
+    pub(super) fn choice<T: Copy>(
+        &mut self,
+        at: impl Into<String>,
+        written: Option<&String>,
+        all: &[T],
+        word: fn(T) -> &'static str,
+    ) -> Option<T> {
+        let written = written?;
+        let wanted = written.to_ascii_lowercase().replace('-', "_");
+        let found = all.iter().copied().find(|value| word(*value) == wanted);
+        if found.is_none() {
+            let words: Vec<_> = all.iter().copied().map(word).collect();
+            self.add(at, format!("{written:?} is unknown; use one of {}", words.join(", ")));
+        }
+        found
+    }
+
     /// Checks an id.
     pub(super) fn id(&mut self, at: impl Into<String>, id: &str) {
         if !is_slug(id) {

@@ -1,14 +1,16 @@
-//! Validates goods: items, donations and gift cards.
+//! Validates goods: items, donations, gift cards and passes.
 
 use super::fields::Report;
 use super::texts::texts;
 use crate::catalogue::bounds::{
-    DEFAULT_MAX_AMOUNT, DEFAULT_MAX_GOOD_QUANTITY, MAX_GOODS, MAX_SUGGESTED, MAX_UNITS_PER_BOOKING, MAX_VALID_MONTHS,
+    DEFAULT_MAX_AMOUNT, DEFAULT_MAX_GOOD_QUANTITY, MAX_CAPACITY, MAX_GOODS, MAX_SUGGESTED, MAX_UNITS_PER_BOOKING,
+    MAX_VALID_MONTHS,
 };
-use crate::catalogue::{GoodDefinition, GoodDescription, GoodKind};
+use crate::catalogue::{GoodDefinition, GoodDescription, GoodKind, Stock};
 
 /// What goods inherit from their venue.
 pub(super) struct Inherited<'a> {
+    pub(super) id: &'a str,
     pub(super) language: &'a str,
     pub(super) currency_digits: u8,
     pub(super) tax_basis_points: u32,
@@ -36,8 +38,8 @@ fn good(at: &str, good: &GoodDescription, venue: &Inherited<'_>, report: &mut Re
     let kind = kind(at, good.kind.as_deref(), report);
     let (min_amount, max_amount, suggested) = match (good.price, kind) {
         (Some(price), _) => {
-            // An item may be free, such as a map. A donation or a gift card of nothing makes no sense.
-            let least = i64::from(kind.is_some_and(|kind| kind != GoodKind::Item));
+            // An item or a pass may be free. A donation or a gift card of nothing makes no sense.
+            let least = i64::from(matches!(kind, Some(GoodKind::Donation | GoodKind::GiftCard)));
             report.amount(format!("{at}/price"), price, least);
             forbid_amounts(at, good, report);
             (price, price, Vec::new())
@@ -49,6 +51,12 @@ fn good(at: &str, good: &GoodDescription, venue: &Inherited<'_>, report: &mut Re
             );
             (0, 0, Vec::new())
         }
+        // A forgotten price must not let buyers name their own.
+        (None, Some(GoodKind::Pass)) if good.min_amount.is_none() => {
+            let detail = "is missing; enter the price in minor units, or min_amount if buyers pay what they wish";
+            report.add(format!("{at}/price"), detail);
+            (0, 0, Vec::new())
+        }
         (None, _) => amounts(at, good, venue.currency_digits, report),
     };
     let tax_at = format!("{at}/tax_basis_points");
@@ -57,7 +65,7 @@ fn good(at: &str, good: &GoodDescription, venue: &Inherited<'_>, report: &mut Re
         report.add(tax_at, "a gift card is taxed when it is spent; remove the rate");
     }
     let default_tax = match kind {
-        Some(GoodKind::Item) => venue.tax_basis_points,
+        Some(GoodKind::Item | GoodKind::Pass) => venue.tax_basis_points,
         _ => 0,
     };
     let months_at = format!("{at}/valid_months");
@@ -80,7 +88,22 @@ fn good(at: &str, good: &GoodDescription, venue: &Inherited<'_>, report: &mut Re
             .unwrap_or(DEFAULT_MAX_GOOD_QUANTITY),
         online: good.online.unwrap_or(true),
         valid_months: report.optional(months_at, good.valid_months, 1..=MAX_VALID_MONTHS),
+        stock: stock(at, good, report),
+        dates: super::opening::dates(at, good.dates.as_deref(), report),
+        pass: kind.and_then(|kind| super::passes::pass(at, good, kind, venue.id, report)),
     }
+}
+
+fn stock(at: &str, good: &GoodDescription, report: &mut Report) -> Option<Stock> {
+    let total = report.optional(format!("{at}/stock"), good.stock, 0..=MAX_CAPACITY);
+    let daily = report.optional(format!("{at}/stock_per_day"), good.stock_per_day, 0..=MAX_CAPACITY);
+    if total.and(daily).is_some() {
+        report.add(
+            format!("{at}/stock"),
+            "a good has either stock or stock_per_day; remove one",
+        );
+    }
+    total.map(Stock::Total).or(daily.map(Stock::PerDay))
 }
 
 fn kind(at: &str, text: Option<&str>, report: &mut Report) -> Option<GoodKind> {
@@ -93,7 +116,7 @@ fn kind(at: &str, text: Option<&str>, report: &mut Report) -> Option<GoodKind> {
     if kind.is_none() {
         report.add(
             format!("{at}/kind"),
-            format!("there is no kind of good {text:?}; use item, donation or gift_card"),
+            format!("there is no kind of good {text:?}; use item, donation, gift_card or pass"),
         );
     }
     kind

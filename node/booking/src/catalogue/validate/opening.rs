@@ -89,8 +89,13 @@ pub(super) fn dates(at: &str, written: Option<&[String]>, report: &mut Report) -
             "is empty; list at least one date, or remove the field for all days",
         );
     }
-    report.at_most(&at, written.len(), MAX_DATES, "dates");
-    Dates(patterns(&at, written, MAX_DATES, report))
+    list_of_dates(&at, written, report)
+}
+
+/// Validates the dates at `at`, which may be none.
+pub(super) fn list_of_dates(at: &str, written: &[String], report: &mut Report) -> Dates {
+    report.at_most(at, written.len(), MAX_DATES, "dates");
+    Dates(patterns(at, written, MAX_DATES, report))
 }
 
 /// Validates the fields `days` and `dates` of the object at `at`, which needs one of them.

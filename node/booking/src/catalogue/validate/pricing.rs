@@ -4,22 +4,27 @@ use super::fields::{Report, pointer_segment};
 use super::opening::{dates, minute_of_day, weekdays};
 use super::texts::texts;
 use crate::catalogue::bounds::{
-    DEFAULT_BOOK_AHEAD_DAYS, MAX_BOOK_AHEAD_DAYS, MAX_PRICE_RULES, MAX_UNITS, PRICE_RULE_BASIS_POINTS,
+    MAX_BOOK_AHEAD_DAYS, MAX_PRICE_RULES, MAX_UNITS, MAX_UNITS_PER_BOOKING, PRICE_RULE_BASIS_POINTS,
 };
 use crate::catalogue::{
     EVERY_DAY, PriceLimits, PriceRule, PriceRuleDescription, Pricing, ProductDescription, ProductKind, UnitDescription,
 };
 
-/// Validates the pricing of the product at `at`.
-pub(super) fn pricing(at: &str, product: &ProductDescription, language: &str, report: &mut Report) -> Pricing {
+/// Validates the pricing of the product at `at`, which has `on_sale` days on sale.
+pub(super) fn pricing(
+    at: &str,
+    product: &ProductDescription,
+    on_sale: u32,
+    language: &str,
+    report: &mut Report,
+) -> Pricing {
     let tax_at = format!("{at}/tax_basis_points");
     let tax_basis_points = product.tax_basis_points.map(|rate| report.tax_rate(tax_at, rate));
     let rules_at = format!("{at}/price_rules");
-    report.at_most(&rules_at, product.price_rules.len(), MAX_PRICE_RULES, "price rules");
-    let rules = (0..)
-        .zip(product.price_rules.iter().take(MAX_PRICE_RULES))
-        .map(|(index, description)| rule(&format!("{rules_at}/{index}"), description, product, language, report))
-        .collect();
+    let bound = (MAX_PRICE_RULES, "price rules");
+    let rules = report.each(&rules_at, &product.price_rules, bound, |at, one, report| {
+        rule(at, one, product, on_sale, language, report)
+    });
     let limits = (0..)
         .zip(product.units.iter().take(MAX_UNITS))
         .filter_map(|(index, unit)| limits(&format!("{at}/units/{index}"), unit, report))
@@ -35,6 +40,7 @@ fn rule(
     at: &str,
     rule: &PriceRuleDescription,
     product: &ProductDescription,
+    on_sale: u32,
     language: &str,
     report: &mut Report,
 ) -> PriceRule {
@@ -58,7 +64,7 @@ fn rule(
             format!("{first} is after the last day, {last}; swap them"),
         );
     }
-    let (min_days_ahead, max_days_ahead) = days_ahead(at, rule, product, report);
+    let (min_days_ahead, max_days_ahead) = days_ahead(at, rule, on_sale, report);
     let min_sold_basis_points = report.optional(
         format!("{at}/min_sold_basis_points"),
         rule.min_sold_basis_points,
@@ -79,6 +85,12 @@ fn rule(
         units: units(at, rule, product, report),
         basis_points: change(at, rule, report),
         prices: prices(at, rule, product, report),
+        channels: super::offer::channels(at, rule.channels.as_deref(), report),
+        min_quantity: report.optional(
+            format!("{at}/min_quantity"),
+            rule.min_quantity,
+            2..=MAX_UNITS_PER_BOOKING,
+        ),
     }
 }
 
@@ -182,22 +194,16 @@ fn times(at: &str, rule: &PriceRuleDescription, product: &ProductDescription, re
     (from.unwrap_or(0), to.unwrap_or(1_440))
 }
 
-fn days_ahead(
-    at: &str,
-    rule: &PriceRuleDescription,
-    product: &ProductDescription,
-    report: &mut Report,
-) -> (Option<u32>, Option<u32>) {
+fn days_ahead(at: &str, rule: &PriceRuleDescription, on_sale: u32, report: &mut Report) -> (Option<u32>, Option<u32>) {
     let min_at = format!("{at}/min_days_ahead");
     let bounds = 0..=MAX_BOOK_AHEAD_DAYS;
     let min = report.optional(&min_at, rule.min_days_ahead, bounds.clone());
     let max = report.optional(format!("{at}/max_days_ahead"), rule.max_days_ahead, bounds.clone());
-    let on_sale = product.book_ahead_days.unwrap_or(DEFAULT_BOOK_AHEAD_DAYS.into());
     match rule.min_days_ahead.filter(|min| bounds.contains(min)) {
         Some(min) if max.is_some_and(|max| min > max.into()) => {
             report.add(min_at, "exceeds max_days_ahead; swap them");
         }
-        Some(min) if on_sale > 0 && min >= on_sale => report.add(
+        Some(min) if min >= on_sale.into() => report.add(
             min_at,
             format!(
                 "nobody can book {min} days ahead, because {on_sale} days are on sale, today included; lower it, or \

@@ -1,21 +1,16 @@
-//! Validates products and their units (ticket types).
+//! Validates products.
 
 use super::Defaults;
 use super::fields::Report;
 use super::texts::texts;
+use super::units::unit;
 use crate::calendar::zone::{LocalTimeMeaning, Zone};
 use crate::catalogue::bounds::{
-    DEFAULT_BOOK_AHEAD_DAYS, DEFAULT_CUTOFF_MINUTES, DEFAULT_EARLY_ENTRY_MINUTES, DEFAULT_START_SLOT_MINUTES,
-    GRID_MINUTES, MAX_AGE, MAX_BOOK_AHEAD_DAYS, MAX_CAPACITY, MAX_CUTOFF_MINUTES, MAX_GUIDES, MAX_HOLD_MINUTES,
-    MAX_PAX, MAX_PRICE, MAX_SPAN_MINUTES, MAX_UNITS, MAX_UNITS_PER_BOOKING,
+    DEFAULT_CUTOFF_MINUTES, DEFAULT_EARLY_ENTRY_MINUTES, DEFAULT_START_SLOT_MINUTES, GRID_MINUTES, MAX_CAPACITY,
+    MAX_CUTOFF_MINUTES, MAX_GUIDES, MAX_HOLD_MINUTES, MAX_SPAN_MINUTES, MAX_UNITS, MAX_UNITS_PER_BOOKING,
 };
-use crate::catalogue::{ProductDefinition, ProductDescription, ProductKind, UnitDefinition, UnitDescription};
+use crate::catalogue::{ProductDefinition, ProductDescription, ProductKind};
 use crate::time::{self, Timestamp};
-
-/// Unit types in the resellers' standard (OCTO).
-const UNIT_KINDS: [&str; 9] = [
-    "ADULT", "YOUTH", "CHILD", "INFANT", "FAMILY", "SENIOR", "STUDENT", "MILITARY", "OTHER",
-];
 
 pub(super) fn product(
     at: &str,
@@ -60,11 +55,7 @@ pub(super) fn product(
         .as_ref()
         .and_then(|text| Some((text, zone?)))
         .and_then(|(text, zone)| on_sale(format!("{at}/on_sale"), text, zone, report));
-    let book_ahead_days = report.optional(
-        format!("{at}/book_ahead_days"),
-        product.book_ahead_days,
-        1..=MAX_BOOK_AHEAD_DAYS,
-    );
+    let (offer, book_ahead_days) = super::offer::offer(at, product, capacity, report);
     let hold_minutes = report
         .optional(format!("{at}/hold_minutes"), product.hold_minutes, 1..=MAX_HOLD_MINUTES)
         .unwrap_or(defaults.hold_minutes);
@@ -104,7 +95,7 @@ pub(super) fn product(
         capacity,
         last_entry_before_close_minutes,
         on_sale,
-        book_ahead_days: book_ahead_days.unwrap_or(DEFAULT_BOOK_AHEAD_DAYS),
+        book_ahead_days,
         hold_minutes,
         min_units_per_booking,
         max_units_per_booking,
@@ -113,8 +104,13 @@ pub(super) fn product(
         guides,
         re_entry: product.re_entry.unwrap_or(false),
         early_entry_minutes: early_entry_minutes.unwrap_or(DEFAULT_EARLY_ENTRY_MINUTES),
-        pricing: super::pricing::pricing(at, product, language, report),
+        pricing: super::pricing::pricing(at, product, book_ahead_days, language, report),
         schedule: super::schedule::schedule(at, product, report),
+        offer,
+        fees: super::fees::fees(&format!("{at}/fees"), &product.fees, language, report),
+        terms: super::terms::terms(at, product.refund.as_ref(), product.change.as_ref(), report),
+        form: super::questions::form(at, product, language, report),
+        doors: super::doors::doors(&format!("{at}/doors"), &product.doors, language, report),
         units,
     }
 }
@@ -278,79 +274,4 @@ fn tour(
         min_to_run,
         report.optional(format!("{at}/guides"), product.guides, 1..=MAX_GUIDES),
     )
-}
-
-/// Validates a unit. `all` are the units of its product, which `accompanied_by` may name.
-fn unit(
-    at: &str,
-    unit: &UnitDescription,
-    all: &[UnitDescription],
-    language: &str,
-    report: &mut Report,
-) -> UnitDefinition {
-    if let Some(name) = &unit.name {
-        report.name(format!("{at}/name"), name);
-    }
-    let texts = texts(at, unit.description.as_deref(), &unit.translations, language, report);
-    if !UNIT_KINDS.contains(&unit.kind.as_str()) {
-        report.add(
-            format!("{at}/type"),
-            format!(
-                "there is no type of unit {:?}; use one of {}",
-                unit.kind,
-                UNIT_KINDS.join(", ")
-            ),
-        );
-    }
-    if !(0..=MAX_PRICE).contains(&unit.price) {
-        let detail = if unit.price < 0 {
-            format!("a price of {} is negative; use 0 or more minor units", unit.price)
-        } else {
-            format!(
-                "a price of {} is too high; use at most {MAX_PRICE} minor units",
-                unit.price
-            )
-        };
-        report.add(format!("{at}/price"), detail);
-    }
-    let pax = report.number(format!("{at}/pax"), unit.pax.unwrap_or(1), 1..=MAX_PAX);
-    let min_age = report.optional(format!("{at}/min_age"), unit.min_age, 0..=MAX_AGE);
-    let max_age = report.optional(format!("{at}/max_age"), unit.max_age, 0..=MAX_AGE);
-    if let Some((min, max)) = min_age.zip(max_age).filter(|(min, max)| min > max) {
-        report.add(
-            format!("{at}/min_age"),
-            format!("the minimum age {min} exceeds the maximum age {max}; swap them"),
-        );
-    }
-    for (index, other) in unit.accompanied_by.iter().enumerate() {
-        let at = format!("{at}/accompanied_by/{index}");
-        if *other == unit.id {
-            report.add(at, format!("{other:?} cannot accompany itself; name another unit"));
-        } else if !all.iter().any(|unit| unit.id == *other) {
-            report.add(at, format!("this product has no unit {other:?}; name one of its units"));
-        } else if unit.accompanied_by[..index].contains(other) {
-            report.add(at, format!("lists {other:?} twice; remove one"));
-        }
-    }
-    if let Some(requires) = &unit.requires {
-        report.name(format!("{at}/requires"), requires);
-    }
-    UnitDefinition {
-        slug: unit.id.clone(),
-        name: unit.name.clone(),
-        texts,
-        kind: unit.kind.clone(),
-        price: unit.price,
-        pax,
-        min_age,
-        max_age,
-        accompanied_by: unit.accompanied_by.clone(),
-        max_quantity: report.optional(
-            format!("{at}/max_quantity"),
-            unit.max_quantity,
-            1..=MAX_UNITS_PER_BOOKING,
-        ),
-        requires: unit.requires.clone(),
-        id_required: unit.id_required.unwrap_or(false),
-    }
 }

@@ -1,7 +1,7 @@
 //! Validates when a product takes place: its dates, its own hours or start times, and late entry.
 
 use super::fields::Report;
-use super::opening::{dates, days_and_dates, hours, minute_of_day};
+use super::opening::{dates, days_and_dates, hours, list_of_dates, minute_of_day};
 use crate::catalogue::bounds::{MAX_OPENINGS, MAX_SPAN_MINUTES, MAX_STARTS};
 use crate::catalogue::{ProductDescription, ProductKind, Schedule, Starts, StartsDescription};
 
@@ -41,6 +41,7 @@ pub(super) fn schedule(at: &str, product: &ProductDescription, report: &mut Repo
         opening,
         starts,
         late_entry_minutes: late.unwrap_or(0),
+        closed: list_of_dates(&format!("{at}/closed"), &product.closed, report),
     }
 }
 

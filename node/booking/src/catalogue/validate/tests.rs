@@ -105,6 +105,8 @@ fn network() -> NetworkDescription {
         },
         venues: vec![venue("tides"), venue("azulejo")],
         bundles: vec![BundleDescription {
+            within_days: None,
+            dates: None,
             id: "pass".into(),
             name: "Lisbon Pass".into(),
             translations: Vec::new(),

@@ -183,8 +183,6 @@ fn unit() -> impl Strategy<Value = UnitDefinition> {
             |(slug, kind, price, pax, min_age, max_age, max_quantity, (accompanied_by, requires, id_required))| {
                 UnitDefinition {
                     slug,
-                    name: None,
-                    texts: Default::default(),
                     kind,
                     price,
                     pax,
@@ -194,6 +192,7 @@ fn unit() -> impl Strategy<Value = UnitDefinition> {
                     max_quantity,
                     requires,
                     id_required,
+                    ..Default::default()
                 }
             },
         )
@@ -220,7 +219,6 @@ fn product() -> impl Strategy<Value = ProductDefinition> {
             |(slug, name, kind, numbers, options, on_sale, units)| ProductDefinition {
                 slug,
                 name,
-                texts: Default::default(),
                 kind,
                 slot_minutes: numbers[0],
                 visit_minutes: numbers[1],
@@ -234,11 +232,9 @@ fn product() -> impl Strategy<Value = ProductDefinition> {
                 min_to_run: options[1],
                 cutoff_minutes: 60,
                 guides: options[2],
-                re_entry: false,
                 early_entry_minutes: 15,
-                pricing: Default::default(),
-                schedule: Default::default(),
                 units,
+                ..Default::default()
             },
         )
 }
@@ -272,25 +268,18 @@ fn venue() -> impl Strategy<Value = VenueDefinition> {
         |([slug, name, city, time_zone, currency], numbers, (opening, closed, products), checkout)| VenueDefinition {
             slug,
             name,
-            language: String::new(),
-            texts: Default::default(),
             city,
             time_zone,
             currency,
             currency_digits: numbers.0,
             tax_basis_points: numbers.1,
             building_capacity: numbers.2,
-            exits_scanned: None,
             void_minutes: 15,
-            goods: Vec::new(),
-            seller: None,
-            special_days: Vec::new(),
-            closed_dates: Default::default(),
-            storefront: Default::default(),
             checkout,
             opening,
             closed,
             products,
+            ..Default::default()
         },
     )
 }

@@ -13,21 +13,16 @@ use super::DAY;
 fn unit(slug: &str, price: i64, pax: u32) -> UnitDefinition {
     UnitDefinition {
         slug: slug.to_owned(),
-        name: None,
-        texts: Default::default(),
         kind: "OTHER".to_owned(),
         price,
         pax,
-        min_age: None,
-        max_age: None,
         accompanied_by: if slug == "child" {
             vec!["adult".to_owned()]
         } else {
             Vec::new()
         },
         max_quantity: (slug == "child").then_some(3),
-        requires: None,
-        id_required: false,
+        ..Default::default()
     }
 }
 
@@ -42,29 +37,24 @@ fn product(slug: &str, kind: ProductKind, guides: Option<u32>, price: i64) -> Pr
     ProductDefinition {
         slug: slug.to_owned(),
         name: slug.to_owned(),
-        texts: Default::default(),
         kind,
         slot_minutes: 30,
         visit_minutes: 60,
         capacity: 10,
-        last_entry_before_close_minutes: None,
-        on_sale: None,
         book_ahead_days: 90,
         hold_minutes: if guides.is_some() { 4 } else { 7 },
         min_units_per_booking: 1,
         max_units_per_booking: 9,
-        min_to_run: None,
         cutoff_minutes: CUTOFF,
         guides,
         re_entry: guides.is_some(),
         early_entry_minutes: EARLY,
-        pricing: Default::default(),
-        schedule: Default::default(),
         units: vec![
             unit("adult", price, 1),
             unit("child", 0, 1),
             unit("family", 3 * price, 4),
         ],
+        ..Default::default()
     }
 }
 
@@ -105,8 +95,6 @@ fn plain_definition(variant: u8) -> VenueDefinition {
     VenueDefinition {
         slug: "lisbon-tides".to_owned(),
         name: "Tides".to_owned(),
-        language: String::new(),
-        texts: Default::default(),
         city: "Lisbon".to_owned(),
         time_zone: "Europe/Lisbon".to_owned(),
         currency: "EUR".to_owned(),
@@ -115,19 +103,12 @@ fn plain_definition(variant: u8) -> VenueDefinition {
         building_capacity: [14, 9, 30, 14][usize::from(variant % 4)],
         exits_scanned: Some(true),
         void_minutes: 15,
-        goods: Vec::new(),
-        seller: None,
-        special_days: Vec::new(),
-        closed_dates: Default::default(),
-        storefront: Default::default(),
-        checkout: Default::default(),
         opening: vec![Opening {
             days: 127,
             from_minute: 600,
             to_minute: 1080,
             dates: Default::default(),
         }],
-        closed: Vec::new(),
         products: vec![
             product("general", ProductKind::Timed, None, 1400 + i64::from(variant)),
             ProductDefinition {
@@ -140,6 +121,7 @@ fn plain_definition(variant: u8) -> VenueDefinition {
                 )
             },
         ],
+        ..Default::default()
     }
 }
 

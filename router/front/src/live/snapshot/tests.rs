@@ -33,25 +33,17 @@ pub(crate) fn catalogue(revision: u64) -> VenueCatalogue {
     let product = ProductDefinition {
         slug: "general".to_owned(),
         name: "General".to_owned(),
-        texts: Default::default(),
         kind: ProductKind::Timed,
         slot_minutes: 60,
         visit_minutes: 60,
         capacity: 10,
-        last_entry_before_close_minutes: None,
-        on_sale: None,
         book_ahead_days: 90,
         hold_minutes: 10,
         min_units_per_booking: 1,
         max_units_per_booking: 10,
-        min_to_run: None,
         cutoff_minutes: 0,
-        guides: None,
-        re_entry: false,
         early_entry_minutes: 0,
-        pricing: Default::default(),
-        schedule: Default::default(),
-        units: Vec::new(),
+        ..Default::default()
     };
     VenueCatalogue {
         revision,
@@ -59,25 +51,15 @@ pub(crate) fn catalogue(revision: u64) -> VenueCatalogue {
         definition: VenueDefinition {
             slug: "house".to_owned(),
             name: "House".to_owned(),
-            language: String::new(),
-            texts: Default::default(),
             city: "Lisbon".to_owned(),
             time_zone: "UTC".to_owned(),
             currency: "EUR".to_owned(),
             currency_digits: 2,
             tax_basis_points: 600,
             building_capacity: 100,
-            exits_scanned: None,
             void_minutes: 15,
-            goods: Vec::new(),
-            seller: None,
-            special_days: Vec::new(),
-            closed_dates: Default::default(),
-            storefront: Default::default(),
-            checkout: Default::default(),
-            opening: Vec::new(),
-            closed: Vec::new(),
             products: vec![product],
+            ..Default::default()
         },
     }
 }

@@ -23,17 +23,10 @@ pub(crate) fn texts(names: &[(&str, &str)]) -> Texts {
 fn unit(id: &str, price: i64) -> UnitDefinition {
     UnitDefinition {
         slug: id.to_owned(),
-        name: None,
-        texts: Texts::default(),
         kind: id.to_uppercase(),
         price,
         pax: 1,
-        min_age: None,
-        max_age: None,
-        accompanied_by: Vec::new(),
-        max_quantity: None,
-        requires: None,
-        id_required: false,
+        ..Default::default()
     }
 }
 
@@ -56,20 +49,14 @@ pub(crate) fn tides() -> VenueDefinition {
         slot_minutes: 15,
         visit_minutes: 90,
         capacity: 100,
-        last_entry_before_close_minutes: None,
-        on_sale: None,
         book_ahead_days: 30,
         hold_minutes: 10,
         min_units_per_booking: 1,
         max_units_per_booking: 500,
-        min_to_run: None,
         cutoff_minutes: 0,
-        guides: None,
-        re_entry: false,
         early_entry_minutes: 0,
-        pricing: Default::default(),
-        schedule: Default::default(),
         units: vec![unit("adult", 1_400), unit("child", 700)],
+        ..Default::default()
     });
     venue
 }

@@ -58,6 +58,12 @@ pub(crate) struct PriceRule<'a> {
     /// Prices that replace those of the units, by unit id. The last matching rule counts.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     prices: BTreeMap<String, Money<'static>>,
+    /// The sale is in one of these channels.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    channels: Vec<&'static str>,
+    /// The booking has at least this many units in the slot.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    min_quantity: Option<u32>,
 }
 
 impl<'a> PriceRule<'a> {
@@ -79,6 +85,8 @@ impl<'a> PriceRule<'a> {
             basis_points: rule.basis_points,
             dates: rule.dates.texts(),
             units: &rule.units,
+            channels: rule.channels.names(),
+            min_quantity: rule.min_quantity,
             prices: rule.prices.iter().map(price).collect(),
         }
     }

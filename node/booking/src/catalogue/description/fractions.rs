@@ -1,4 +1,4 @@
-//! A tax rate as people write it: basis points, which may have a fraction.
+//! Numbers that people may write with a fraction: tax rates, and the ratio of two units.
 //!
 //! JSON and YAML deliver a fraction as a floating-point number. It ends here: replicas compute only with integers.
 
@@ -7,7 +7,7 @@ use std::fmt;
 use serde::de::{Deserialize, Deserializer, Error, Unexpected, Visitor};
 
 use crate::catalogue::bounds::MAX_TAX_BASIS_POINTS;
-use crate::catalogue::tax_rate;
+use crate::catalogue::{Ratio, tax_rate};
 
 /// Tax rate in hundredths of a percent, with at most two decimals: 887.5 is 8.875 %. Prices include the tax.
 #[derive(Clone, Copy, Debug, Default, PartialEq, utoipa::ToSchema)]
@@ -37,6 +37,46 @@ impl BasisPoints {
 impl Eq for BasisPoints {}
 
 impl<'de> Deserialize<'de> for BasisPoints {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(Number).map(Self)
+    }
+}
+
+/// How many for each of the other unit: 1 for one carer each, 0.1 for one teacher for ten pupils.
+#[derive(Clone, Copy, Debug, Default, PartialEq, utoipa::ToSchema)]
+#[schema(as = NetworkFileRatio)]
+pub struct RatioDescription(pub f64);
+
+impl RatioDescription {
+    /// The stored form, or what is wrong with the number.
+    pub(crate) fn stored(self) -> Result<Ratio, String> {
+        let (ratio, hundredths, per) = (self.0, (self.0 * 100.0).round(), self.0.recip().round());
+        let (count, per) = if !(0.01..=500.0).contains(&ratio) {
+            return Err(format!(
+                "{ratio} is out of bounds; use 0.01 to 500, such as 0.1 for one for every ten"
+            ));
+        } else if (ratio * per - 1.0).abs() < 0.025 {
+            // 0.33 means one for three, although three times 0.33 is less than one.
+            (1, per as u32)
+        } else if hundredths / 100.0 == ratio {
+            (hundredths as u32, 100)
+        } else {
+            return Err(format!("{ratio} has too many decimals; use at most two"));
+        };
+        Ok(Ratio { count, per })
+    }
+}
+
+impl From<Ratio> for RatioDescription {
+    fn from(ratio: Ratio) -> Self {
+        Self(f64::from(ratio.count) / f64::from(ratio.per))
+    }
+}
+
+/// Reading refuses NaN.
+impl Eq for RatioDescription {}
+
+impl<'de> Deserialize<'de> for RatioDescription {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(Number).map(Self)
     }
