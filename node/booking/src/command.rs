@@ -517,7 +517,7 @@ pub struct HoldExtras {
 pub struct LineRequest {
     /// The slot.
     pub slot: SlotRef,
-    /// Unit id within the product.
+    /// Unit id within the product. The buyer's choices may follow it: [`crate::pricing::ChosenUnit`].
     pub unit: String,
     /// Quantity; zero is refused.
     pub quantity: u32,

@@ -68,3 +68,33 @@ pub struct GoodView {
     /// The code of a gift card that was sold. It is worth money, so lists of bookings leave it out.
     pub gift_card: Option<GiftCardCode>,
 }
+
+impl GoodView {
+    /// Whether the line is a fee. Its `cancelled` says whether it was returned, also in a cancelled booking.
+    #[must_use]
+    pub fn is_fee(&self) -> bool {
+        self.kind == GoodKind::Fee
+    }
+}
+
+/// The fees among a booking's goods, for display. A booking has a line for each fee and line of tickets, and this adds
+/// up the equal ones.
+#[must_use]
+pub fn merged_fees(goods: &[GoodView]) -> Vec<GoodView> {
+    let mut merged: Vec<GoodView> = Vec::new();
+    for fee in goods.iter().filter(|good| good.is_fee()) {
+        let key = (&fee.good, fee.unit_price, fee.cancelled);
+        match merged
+            .iter_mut()
+            .find(|known| (&known.good, known.unit_price, known.cancelled) == key)
+        {
+            Some(known) => {
+                known.quantity = known.quantity.saturating_add(fee.quantity);
+                known.total = known.total.saturating_add(fee.total);
+                known.tax = known.tax.saturating_add(fee.tax);
+            }
+            None => merged.push(fee.clone()),
+        }
+    }
+    merged
+}

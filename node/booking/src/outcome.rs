@@ -10,6 +10,7 @@ use crate::goods::GoodView;
 use crate::ids::{BookingId, SlotRef, TicketId};
 use crate::orders::{LegView, OrderView};
 use crate::owed::OwedOutcome;
+use crate::pricing::Choice;
 use crate::relay::RelayOutcome;
 use crate::ticket_key::TicketKeyView;
 use crate::time::Timestamp;
@@ -174,7 +175,7 @@ pub struct BookingView {
     pub currency: String,
     /// The slot lines, in the order of the request. Empty if the booking has only goods.
     pub lines: Vec<LineView>,
-    /// Items, donations and gift cards, in the order of the request.
+    /// Items, donations and gift cards, in the order of the request, and then the fees.
     pub goods: Vec<GoodView>,
     /// Total of the lines and goods that were not cancelled individually, in minor units.
     pub total: i64,
@@ -217,6 +218,9 @@ pub struct LineView {
     pub tax: i64,
     /// `quantity x unit_price`.
     pub total: i64,
+    /// Persons and price of each ticket, as far as the unit lets the buyer choose them.
+    #[wire(added = 120)]
+    pub choice: Choice,
     /// The line was cancelled individually: its places are free again, and it does not count towards the booking's
     /// total.
     pub cancelled: bool,

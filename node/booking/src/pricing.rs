@@ -7,8 +7,16 @@
 //! zone table. If the clocks change between sale and visit, the count of days ahead therefore changes an hour before or
 //! after local midnight. Only confirmed places count as sold: holds are free, so anybody could raise prices with them.
 
-use crate::catalogue::bounds::{MAX_PRICE, MAX_PRICE_RULES};
+mod choice;
+mod fees;
+
+use std::ops::RangeInclusive;
+
+pub use self::choice::{Choice, ChosenUnit};
+pub use self::fees::{FeeDue, fees_due, total_with_fees};
+use crate::catalogue::bounds::{DEFAULT_MAX_AMOUNT, MAX_PRICE, MAX_PRICE_RULES};
 use crate::catalogue::{PriceRule, ProductDefinition, UnitDefinition};
+use crate::command::Channel;
 use crate::money;
 use crate::outcome::SlotView;
 use crate::time::{MINUTE, ServiceDay, Timestamp};
@@ -18,7 +26,33 @@ const MINUTES_PER_DAY: i64 = 24 * 60;
 /// 100 % in basis points.
 const WHOLE: i64 = 10_000;
 
-/// Everything that price rules depend on.
+/// What price rules know of the buyer.
+#[derive(Clone, Copy, Debug)]
+pub struct Basket<'a> {
+    /// The sales channel.
+    pub channel: Channel,
+    /// The id and quantity of each unit that is bought in the slot.
+    pub units: &'a [(&'a str, u32)],
+}
+
+impl Basket<'_> {
+    /// One ticket of any unit.
+    #[must_use]
+    pub const fn single(channel: Channel) -> Self {
+        Self { channel, units: &[] }
+    }
+
+    /// Whether the rule's channels and minimum quantity are met. Only the units that it concerns count, so that free
+    /// tickets cannot fill up a group.
+    #[must_use]
+    pub fn meets(&self, rule: &PriceRule) -> bool {
+        let counted = self.units.iter().filter(|(unit, _)| rule.concerns(unit));
+        let quantity = || counted.map(|(_, quantity)| u64::from(*quantity)).sum::<u64>().max(1);
+        rule.channels.allows(self.channel) && rule.min_quantity.is_none_or(|min| quantity() >= u64::from(min))
+    }
+}
+
+/// What price rules know of the slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sale {
     /// Start of the slot.
@@ -46,7 +80,7 @@ impl Sale {
         }
     }
 
-    /// Whether the sale meets all conditions of the rule.
+    /// Whether the sale meets the rule's conditions, except those of [`Basket::meets`].
     #[must_use]
     pub fn matches(&self, rule: &PriceRule) -> bool {
         let (day, minute) = local(self.start, self.offset_minutes);
@@ -72,7 +106,7 @@ impl Sale {
             && rule.min_sold_basis_points.is_none_or(is_sold)
     }
 
-    /// The product's matching rules as bits. Sales with the same bits have the same prices.
+    /// The product's matching rules as bits. Sales with the same bits have the same prices for one basket.
     #[must_use]
     pub fn matching(&self, product: &ProductDefinition) -> u64 {
         const { assert!(MAX_PRICE_RULES <= 64) };
@@ -84,27 +118,55 @@ impl Sale {
 /// The price of one unit in minor units, tax included. A changed price is raised to a multiple of `step`.
 #[inline]
 #[must_use]
-pub fn unit_price(product: &ProductDefinition, unit: &UnitDefinition, sale: &Sale, step: i64) -> i64 {
+pub fn unit_price(
+    product: &ProductDefinition,
+    unit: &UnitDefinition,
+    sale: &Sale,
+    basket: &Basket<'_>,
+    step: i64,
+) -> i64 {
     if product.pricing.rules.is_empty() {
         return unit.price;
     }
-    price_by_rules(product, unit, sale, step)
+    price_by_rules(product, unit, sale, basket, step)
+}
+
+/// The prices that a buyer may name for a unit that costs `price` in the slot. They end at the unit's `max_price`, or
+/// without one where a slip of the finger is likelier than generosity.
+#[must_use]
+pub fn named_prices(product: &ProductDefinition, unit: &UnitDefinition, price: i64) -> RangeInclusive<i64> {
+    let Some(suggested) = unit.rules.suggested_price else {
+        return price..=price;
+    };
+    let ceiling = product
+        .pricing
+        .limits_of(&unit.slug)
+        .and_then(|limits| limits.max_price);
+    let ceiling = ceiling.unwrap_or(suggested.saturating_mul(100).clamp(DEFAULT_MAX_AMOUNT, MAX_PRICE));
+    price..=ceiling.max(suggested).max(price)
 }
 
 /// The last matching rule with a price for the unit replaces its list price, and the changes of all add up.
-fn price_by_rules(product: &ProductDefinition, unit: &UnitDefinition, sale: &Sale, step: i64) -> i64 {
+fn price_by_rules(
+    product: &ProductDefinition,
+    unit: &UnitDefinition,
+    sale: &Sale,
+    basket: &Basket<'_>,
+    step: i64,
+) -> i64 {
     let (mut set, mut change, mut is_free) = (None, 0, false);
-    let concerns = |rule: &PriceRule| rule.units.is_empty() || rule.units.contains(&unit.slug);
     for rule in product
         .pricing
         .rules
         .iter()
-        .filter(|rule| concerns(rule) && sale.matches(rule))
+        .filter(|rule| rule.concerns(&unit.slug) && sale.matches(rule) && basket.meets(rule))
     {
         set = rule.price_of(&unit.slug).or(set);
         change += i64::from(rule.basis_points);
-        // Rules without dates and units are those of released catalogues, in which the floor always holds.
-        is_free |= i64::from(rule.basis_points) == -WHOLE && !(rule.dates.0.is_empty() && rule.units.is_empty());
+        // Rules without these conditions are those of released catalogues, in which the floor always holds.
+        let is_released =
+            || rule.dates.0.is_empty() && rule.units.is_empty() && rule.channels.0 == 0 && rule.min_quantity.is_none();
+        is_free |= i64::from(rule.basis_points) == -WHOLE && !is_released();
     }
     if is_free || set == Some(0) {
         return 0;
@@ -188,7 +250,8 @@ mod tests {
             min_price,
             max_price,
         }];
-        unit_price(&product, &product.units[0], &starting("2027-01-15T10:00:00+00:00"), 1)
+        let sale = starting("2027-01-15T10:00:00+00:00");
+        unit_price(&product, &product.units[0], &sale, &Basket::single(Channel::Web), 1)
     }
 
     #[test]

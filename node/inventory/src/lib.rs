@@ -28,6 +28,7 @@ mod bookings;
 mod catalogue;
 mod commands;
 mod drawers;
+mod fees;
 mod goods;
 pub mod idempotency;
 pub mod invariants;

@@ -19,6 +19,7 @@ use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_front::{access, paging};
 use rotunda_protocol::shard_map::{ShardMap, VenueInfo};
 use rotunda_protocol::version::ORDERS;
+use rotunda_sales::bookings::fees::FeeLine;
 use rotunda_sales::catalogue::goods::GoodLine;
 use rotunda_sales::catalogue::venues::venue_catalogue;
 use rotunda_sales::gates::scanned_code::{self, ScannedCode};
@@ -71,6 +72,9 @@ pub(crate) struct VenueBooking<'a> {
     /// Goods and donations, without the codes of gift cards.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     goods: Vec<GoodLine<'a>>,
+    /// Fees. They count in `total`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    fees: Vec<FeeLine<'a>>,
     /// Sum of all lines that were not cancelled individually.
     total: Money<'a>,
     /// When the hold was created.
@@ -121,6 +125,7 @@ impl<'a> VenueBooking<'a> {
             channel: view.channel.into(),
             lines: view.lines.iter().map(|line| Line::new(line, &view.currency)).collect(),
             goods: GoodLine::all(&view.goods, view.status == BookingStatus::Cancelled, &view.currency),
+            fees: FeeLine::all(&view.goods, None, &view.currency),
             total: Money::new(view.total, &view.currency),
             created_at: time(view.created_at),
             expires_at: view.expires_at.map(time),

@@ -65,7 +65,7 @@ pub(crate) struct Line<'a> {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = LedgerItem)]
 pub(crate) struct Item<'a> {
-    /// Product id; for goods `goods:item`, `goods:donation` or `goods:gift_card`.
+    /// Product id; for goods `goods:item`, `goods:donation`, `goods:fee` or `goods:gift_card`.
     product: &'a str,
     /// Unit id, or the id of the good.
     unit: &'a str,

@@ -2,6 +2,8 @@
 //! key.
 
 pub(crate) mod calendar;
+mod choice;
+pub mod fees;
 mod json;
 pub(crate) mod max_total;
 pub(crate) mod payment;
@@ -35,7 +37,7 @@ use utoipa_axum::routes;
 
 use self::max_total::MaxTotal;
 use self::payment::{Payment, is_on_account, payment_of, sale_payment_of};
-use crate::catalogue::goods::{self, WantedGood};
+use crate::catalogue::goods::{self, NamedAmount, WantedGood};
 use crate::views::{Booking, ChannelName, channel_label};
 
 /// Adds the routes of this module.
@@ -97,17 +99,30 @@ pub(crate) struct HoldLine {
     /// Number of units.
     #[schema(minimum = 1)]
     quantity: u32,
+    /// For a unit with `max_pax`: the persons on each ticket. Default: the unit's `pax`.
+    pax: Option<u32>,
+    /// For a unit with `suggested_price`: the price of each ticket. Default and minimum: its price in availability.
+    amount: Option<NamedAmount>,
     /// For a unit that `requires` something of the visitor, such as a membership: a signed claim (`RC1:...`) from the
     /// organisation that issues these. The router accepts claims signed with the keys in its configuration.
     claim: Option<String>,
 }
 
 impl HoldLine {
-    pub(crate) fn new(slot: String, unit: String, quantity: u32, claim: Option<String>) -> Self {
+    pub(crate) fn new(
+        slot: String,
+        unit: String,
+        quantity: u32,
+        pax: Option<u32>,
+        amount: Option<NamedAmount>,
+        claim: Option<String>,
+    ) -> Self {
         Self {
             slot,
             unit,
             quantity,
+            pax,
+            amount,
             claim,
         }
     }
@@ -457,6 +472,7 @@ async fn apply_to_booking(
 pub(crate) fn line_field(code: RefusalCode) -> &'static str {
     match code {
         RefusalCode::SoldOut | RefusalCode::QuantityOutOfRange => "/quantity",
+        RefusalCode::InvalidAmount => "/amount",
         RefusalCode::UnknownUnit | RefusalCode::NotAccompanied => "/unit",
         RefusalCode::UnknownSlot
         | RefusalCode::UnknownProduct
@@ -515,7 +531,7 @@ pub(crate) fn parse_lines(call: &Call, lines: Vec<HoldLine>) -> Result<Vec<LineR
         match (line.slot.parse::<SlotRef>(), claim) {
             (Ok(slot), Ok(claim)) => requests.push(LineRequest {
                 slot,
-                unit: line.unit,
+                unit: choice::chosen_unit(call, n, line.unit, line.pax, line.amount.as_ref())?,
                 quantity: line.quantity,
                 claim,
             }),

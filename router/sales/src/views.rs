@@ -14,6 +14,7 @@ use rotunda_booking::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::bookings::fees::FeeLine;
 use crate::catalogue::goods::GoodLine;
 
 /// An amount of money.
@@ -143,6 +144,9 @@ pub(crate) struct Booking<'a> {
     /// Items, donations and gift cards, in the order of the request. Missing if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     goods: Vec<GoodLine<'a>>,
+    /// Fees. They count in `total`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    fees: Vec<FeeLine<'a>>,
     /// Sum of all lines and goods that were not cancelled individually.
     total: Money<'a>,
     /// When the hold was created. All times of a booking have the venue's UTC offset at the first line's slot, or
@@ -196,6 +200,12 @@ pub struct Line<'a> {
     unit: &'a str,
     /// Number of units.
     quantity: u32,
+    /// For a unit with `max_pax`: the persons on each ticket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pax: Option<u32>,
+    /// For a unit with `suggested_price`: the price that the buyer has named for each ticket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    amount: Option<Money<'a>>,
     /// Price of one unit, tax included.
     unit_price: Money<'a>,
     /// Tax, included in `total`.
@@ -274,6 +284,7 @@ impl<'a> From<&'a BookingView> for Booking<'a> {
             channel: view.channel.into(),
             lines: view.lines.iter().map(|line| Line::new(line, &view.currency)).collect(),
             goods: GoodLine::all(&view.goods, view.status == BookingStatus::Cancelled, &view.currency),
+            fees: FeeLine::all(&view.goods, None, &view.currency),
             total: Money::new(view.total, &view.currency),
             created_at: time(view.created_at),
             expires_at: view.expires_at.map(time),
@@ -291,6 +302,8 @@ impl<'a> Line<'a> {
             slot: line.slot.to_text(),
             unit: &line.unit,
             quantity: line.quantity,
+            pax: line.choice.pax,
+            amount: line.choice.amount.map(|amount| Money::new(amount, currency)),
             unit_price: Money::new(line.unit_price, currency),
             tax: Money::new(line.tax, currency),
             total: Money::new(line.total, currency),

@@ -272,6 +272,7 @@ fn priced_lines(lines: &[LineRequest]) -> Vec<LineView> {
             unit_price,
             tax: contained_tax(total, 600),
             total,
+            choice: Default::default(),
             cancelled: false,
         }
     });

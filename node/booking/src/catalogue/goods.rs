@@ -8,14 +8,19 @@ use crate::codec::wire::Wire;
 #[repr(u8)]
 pub enum GoodKind {
     /// A thing or service with a fixed price, such as a catalogue or an audio guide.
+    #[wire(since = V3)]
     Item = 0,
     /// A donation.
+    #[wire(since = V3)]
     Donation = 1,
     /// A gift card. Its sale is never taxed: the tax is due when the card is spent.
+    #[wire(since = V3)]
     GiftCard = 2,
     /// A pass or an undated ticket.
+    #[wire(since = V4)]
     Pass = 3,
     /// A fee. Only bookings have such lines; a catalogue has no good of this kind.
+    #[wire(since = V4)]
     Fee = 4,
 }
 

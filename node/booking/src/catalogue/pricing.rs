@@ -61,7 +61,7 @@ pub struct PriceRule {
     pub prices: Vec<(String, i64)>,
     /// The sale is in one of these channels.
     pub channels: Channels,
-    /// The booking has at least this many units in the slot.
+    /// The booking has at least this many tickets in the slot whose price the rule changes.
     pub min_quantity: Option<u32>,
 }
 
@@ -87,6 +87,13 @@ impl PriceRule {
             channels: Channels::default(),
             min_quantity: None,
         }
+    }
+
+    /// Whether the rule changes the price of a unit.
+    #[must_use]
+    pub fn concerns(&self, unit: &str) -> bool {
+        (self.units.is_empty() || self.units.iter().any(|id| id == unit))
+            && (self.prices.is_empty() || self.price_of(unit).is_some())
     }
 
     /// The price that the rule sets for a unit.

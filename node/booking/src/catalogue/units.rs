@@ -1,5 +1,7 @@
 //! Units: the ticket types of a product.
 
+use std::ops::RangeInclusive;
+
 use super::{Channels, Texts};
 use crate::codec::wire::Wire;
 
@@ -32,6 +34,34 @@ pub struct UnitDefinition {
     pub id_required: bool,
     /// Channels, family size, companions and a price that the buyer names.
     pub rules: UnitRules,
+}
+
+impl UnitDefinition {
+    /// The numbers of persons that a line may name for one ticket.
+    #[must_use]
+    pub fn persons(&self) -> RangeInclusive<u32> {
+        self.pax..=self.rules.max_pax.unwrap_or(self.pax)
+    }
+
+    /// The number of this unit that `max_per` allows, if the party has more. The party is the id and quantity of each
+    /// unit in one slot.
+    #[must_use]
+    pub fn exceeded_allowance(&self, party: &[(&str, u32)]) -> Option<u32> {
+        // Fractions add up before the sum is rounded down. Each is rounded up to this scale, so three thirds are one.
+        const SCALE: u128 = 1 << 48;
+        if self.rules.max_per.is_empty() {
+            return None;
+        }
+        let count = |id: &str| -> u128 {
+            let lines = party.iter().filter(|(unit, _)| *unit == id);
+            lines.map(|(_, quantity)| u128::from(*quantity)).sum()
+        };
+        let parts = self.rules.max_per.iter();
+        let parts =
+            parts.map(|(id, ratio)| (count(id) * u128::from(ratio.count) * SCALE).div_ceil(ratio.per.max(1).into()));
+        let allowed = parts.fold(0, u128::saturating_add) / SCALE;
+        (count(&self.slug) > allowed).then(|| u32::try_from(allowed).unwrap_or(u32::MAX))
+    }
 }
 
 /// The settings of a unit that need version 4 of the rules.

@@ -145,6 +145,8 @@ pub enum LineKind {
     Donation = 2,
     /// A gift card.
     GiftCard = 3,
+    /// A fee.
+    Fee = 120,
 }
 
 impl LineKind {
@@ -156,6 +158,7 @@ impl LineKind {
             Self::Item => "item",
             Self::Donation => "donation",
             Self::GiftCard => "gift_card",
+            Self::Fee => "fee",
         }
     }
 }

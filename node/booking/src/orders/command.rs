@@ -3,6 +3,7 @@
 use super::{ExchangeAnswer, Fee, LegReply, OrderId, PaymentState, RefundAnswer};
 use crate::codec::wire::Wire;
 use crate::command::{HoldExtras, HoldRequest, LineRequest, Payment};
+use crate::goods::GoodView;
 use crate::ids::{BookingId, VenueNo};
 use crate::invoices::RecipientChange;
 use crate::outcome::{LineProblem, LineView};
@@ -290,6 +291,15 @@ pub enum Report {
         total: i64,
         /// Its lines.
         lines: Vec<LineView>,
+    },
+    /// The hold of another venue has booking fees, which the order shows. It precedes [`Report::LegHeld`], whose total
+    /// includes them.
+    #[wire(120, since = V4)]
+    FeesHeld {
+        /// Index of the leg.
+        leg: u16,
+        /// The fees, merged.
+        fees: Vec<GoodView>,
     },
     /// The buyer needs more time to pay: the time starts again. The other legs are extended before this report
     /// ([`LegStep::Extend`]), so an order never outlasts their holds, wherever a router stops.

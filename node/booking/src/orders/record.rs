@@ -69,6 +69,9 @@ pub struct LegRecord {
     pub booking: Option<BookingId>,
     /// Number of lines of the booking.
     pub lines: u16,
+    /// The booking fees of `held_lines`, merged.
+    #[wire(added = 120)]
+    pub held_fees: Vec<crate::goods::GoodView>,
     /// The lines as they were held, so that showing an order without tickets needs no other shard. Empty once the order
     /// is done: from then on the lines can change, and only the booking has them.
     pub held_lines: Vec<LineView>,

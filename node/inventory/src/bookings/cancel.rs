@@ -65,6 +65,7 @@ pub(crate) fn must_be_cancellable(
     must_not_be_admitted(transaction, id, booking, selected)?;
     if booking.remaining_lines().any(|(line, _)| selected(line)) {
         check_remaining_lines(&catalogue, booking, selected)?;
+        super::hold::check_rest(&catalogue, booking, selected, by_staff)?;
     }
     goods::must_be_cancellable(transaction, booking, selected, by_staff)
 }

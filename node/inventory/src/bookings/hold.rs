@@ -2,6 +2,7 @@
 //! guides) or, if one of these has too few, from none.
 
 mod checks;
+mod party;
 mod price;
 
 use rotunda_booking::catalogue::bounds::MAX_HOLD_MINUTES;
@@ -16,9 +17,10 @@ use smallvec::SmallVec;
 use self::checks::{
     check_accompanied, check_claims, check_pools, check_quantities, check_sale_open, check_size, find_slots, resolve,
 };
+pub(crate) use self::party::{check_rest, loses_group_price};
 use self::price::{check_total, price, sale_details};
 pub(crate) use self::price::{tax_rates, total_too_large};
-use super::rows::{Booking, Lines, Record, RecordId};
+use super::rows::{Booking, Lines, Marks, Record, RecordId};
 use crate::catalogue::Catalogue;
 use crate::idempotency::index_key;
 use crate::machine::{CommandError, PlaceMove, Transaction};
@@ -40,9 +42,11 @@ struct ResolvedLine<'a> {
     /// Index of the product in the catalogue.
     position: usize,
     product: &'a ProductDefinition,
-    /// The unit. Its `pax` is the number of persons that one ticket of this type admits, and so the places that it
-    /// takes.
     unit: &'a UnitDefinition,
+    /// The number of persons that one ticket admits, and so the places that it takes.
+    pax: u32,
+    /// Whether the line has no choices, and its unit has neither choices nor `max_per`.
+    is_plain: bool,
     /// Number under which the unit's name is stored.
     unit_number: u16,
     id: SlotId,
@@ -94,8 +98,8 @@ fn hold_from_catalogue(
     let venue = command.venue;
     let selection = Selection::of_hold(transaction, catalogue, venue, request, extras)?;
     selection.check_pools(transaction, catalogue.definition.building_capacity)?;
-    let lines_sold = selection.price(catalogue)?;
-    let sale = sale_details(catalogue, request, extras, &lines_sold, transaction.rules)?;
+    let lines_sold = selection.price(catalogue, request.channel)?;
+    let sale = sale_details(catalogue, request, extras, &lines_sold, true, transaction.rules)?;
     if let Some(max_total) = extras.and_then(|extras| extras.max_total) {
         check_total(catalogue, &lines_sold, sale.as_deref(), max_total)?;
     }
@@ -128,7 +132,7 @@ fn hold_from_catalogue(
 }
 
 /// Holds the places of an order's leg (its booking at this venue) until `until`. `prices` has the price of one unit of
-/// each line; `None` for the product's own prices.
+/// each line; `None` for the product's own prices and fees.
 pub(crate) fn hold_leg(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
@@ -142,15 +146,19 @@ pub(crate) fn hold_leg(
     let definition = &catalogue.definition;
     let selection = Selection::of_hold(transaction, &catalogue, venue, request, extras)?;
     selection.check_pools(transaction, definition.building_capacity)?;
-    let mut lines = selection.price(&catalogue)?;
+    let mut lines = selection.price(&catalogue, request.channel)?;
     for (line, price) in lines.iter_mut().zip(prices.unwrap_or_default()) {
         let total = money::line_total(*price, line.quantity);
         line.unit_price = *price;
+        line.marks = line
+            .marks
+            .with(Marks::NAMED_PRICE, false)
+            .with(Marks::GROUP_PRICE, false);
         line.total =
             total.ok_or_else(|| Refusal::new(RefusalCode::TooLarge, "the total is beyond what can be counted"))?;
         line.tax = money::contained_tax(line.total, catalogue.tax_rate(line.product));
     }
-    let sale = sale_details(&catalogue, request, extras, &lines, transaction.rules)?;
+    let sale = sale_details(&catalogue, request, extras, &lines, prices.is_none(), transaction.rules)?;
     for demand in &selection.demands {
         transaction.move_places(&catalogue, demand.id, demand.places, PlaceMove::Hold)?;
     }
@@ -251,8 +259,11 @@ impl<'a> Selection<'a> {
         channel: Channel,
     ) -> Result<Self, CommandError> {
         check_size(requests)?;
-        let lines = resolve(catalogue, venue, requests)?;
+        let lines = resolve(catalogue, venue, requests, transaction.rules)?;
         let demands = find_slots(transaction, &lines)?;
+        if lines.iter().any(|line| !line.is_plain) {
+            party::check_party(&lines)?;
+        }
         check_quantities(&lines)?;
         check_accompanied(&lines)?;
         check_claims(&lines)?;
@@ -272,7 +283,7 @@ impl<'a> Selection<'a> {
     }
 
     /// Returns the lines with their prices, in order of the request.
-    pub(crate) fn price(&self, catalogue: &Catalogue) -> Result<Lines, Refusal> {
-        price(catalogue, &self.lines, &self.demands, self.now, self.rules)
+    pub(crate) fn price(&self, catalogue: &Catalogue, channel: Channel) -> Result<Lines, Refusal> {
+        price(catalogue, &self.lines, &self.demands, channel, self.now, self.rules)
     }
 }

@@ -21,6 +21,7 @@ use super::settle::{Counter, settle, take_back_write_off};
 use super::tickets::{must_not_be_admitted, void_tickets};
 use super::{find_booking, moved, views};
 use crate::catalogue::Catalogue;
+use crate::fees::NewFees;
 use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::outbox::{self, Event};
@@ -83,6 +84,7 @@ pub(crate) struct NewPlaces<'a> {
     selection: Selection<'a>,
     lines: Lines,
     kept_prices: KeptPrices,
+    fees: NewFees,
     /// The tax rates to store with the lines.
     tax_rates: Vec<u32>,
     /// Number of the first new ticket.
@@ -110,7 +112,7 @@ impl<'a> NewPlaces<'a> {
         must_not_be_admitted(transaction, id, booking, |_| true)?;
         let mut selection = Selection::of(transaction, catalogue, venue, lines, booking.channel)?;
         // Priced while the booking's own places still count as sold, as they do in availability.
-        let present = selection.price(catalogue);
+        let present = selection.price(catalogue, booking.channel);
         let returned = ReturnedPlaces::of(transaction, venue, booking, held)?;
         for demand in &mut selection.demands {
             let (confirmed, held) = returned.places(demand.id);
@@ -122,11 +124,13 @@ impl<'a> NewPlaces<'a> {
             returned: &returned,
         };
         selection.check_pools(&mut pools, catalogue.definition.building_capacity)?;
-        let kept_prices = KeptPrices::of(catalogue, booking, transaction.rules);
-        let lines = kept_prices.apply(present?)?;
+        let present = present?;
+        let kept_prices = KeptPrices::of(catalogue, booking, &present, transaction.rules);
+        let lines = kept_prices.apply(present)?;
         must_differ(booking, &lines)?;
         Ok(Self {
             selection,
+            fees: NewFees::of(catalogue, booking, &lines)?,
             tax_rates: hold::tax_rates(catalogue, &lines),
             lines,
             kept_prices,
@@ -145,7 +149,9 @@ impl<'a> NewPlaces<'a> {
         }
         for (line, old) in self.lines.iter_mut().zip(old) {
             (line.unit_price, line.total, line.tax) = (old.unit_price, old.total, old.tax);
+            line.marks = old.marks;
         }
+        self.fees.limit_to(&[]);
         let rates = booking.stored_tax_rates();
         if !rates.is_empty() {
             let numbers = booking.remaining_lines().map(|(number, _)| usize::from(number));
@@ -171,11 +177,12 @@ impl<'a> NewPlaces<'a> {
         };
         self.tax_rates = lines.iter().filter_map(rate_of).collect();
         self.lines = lines;
+        self.fees.limit_to(held.goods());
     }
 
     /// How much more than the old places the new ones cost, in minor units.
     pub(crate) fn difference(&self, booking: &Booking) -> i64 {
-        self.lines.iter().map(|line| line.total).sum::<i64>() - booking.lines_total()
+        self.lines.iter().map(|line| line.total).sum::<i64>() + self.fees.total() - booking.lines_total()
     }
 
     /// Frees the booking's places, takes the new ones, and issues their tickets. Posts the old and new prices to the
@@ -220,6 +227,7 @@ impl<'a> NewPlaces<'a> {
         booking.lines = self.lines;
         moved::remember(transaction, id, booking)?;
         booking.set_tax_rates(self.tax_rates);
+        let added_fees = self.fees.enter(booking);
         booking.nonce = nonce;
         booking.first_number = self.first_number;
         booking.first_serial = transaction.next_serials(venue, booking.issue().new_tickets());
@@ -230,7 +238,9 @@ impl<'a> NewPlaces<'a> {
             money,
             settled,
             reversed: &reversed,
-            sold: &SaleItem::of(booking, catalogue, is_slot_line),
+            sold: &SaleItem::of(booking, catalogue, |line| {
+                is_slot_line(line) || added_fees.contains(&line)
+            }),
         };
         ledger::post(transaction, venue, &posted)?;
         outbox::emit_sale_event(transaction, id, booking, Event::Rebooked, difference);

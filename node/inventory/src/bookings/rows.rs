@@ -236,6 +236,9 @@ impl Booking {
             line.cancelled = false;
         }
         let mut sale = self.sale.clone();
+        if let Some(sale) = &mut sale {
+            sale.goods.retain(|good| !good.basis.is_later);
+        }
         for good in sale.iter_mut().flat_map(|sale| &mut sale.goods) {
             good.cancelled = false;
             good.gift_card = None;
@@ -315,8 +318,32 @@ pub(crate) struct Line {
     pub(crate) total: i64,
     /// Tax contained in `total`.
     pub(crate) tax: i64,
+    #[wire(added = 120)]
+    pub(crate) marks: Marks,
     /// Whether the line was cancelled individually, which freed its places.
     pub(crate) cancelled: bool,
+}
+
+/// How a line got its persons and its price. They are bits, because a line has one spare byte in memory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Wire)]
+pub(crate) struct Marks(u8);
+
+impl Marks {
+    /// The buyer could choose the number of persons.
+    pub(crate) const CHOSEN_PAX: Self = Self(1);
+    /// The buyer could name the price.
+    pub(crate) const NAMED_PRICE: Self = Self(2);
+    /// A single ticket would have cost more.
+    pub(crate) const GROUP_PRICE: Self = Self(4);
+
+    pub(crate) const fn has(self, mark: Self) -> bool {
+        self.0 & mark.0 != 0
+    }
+
+    /// Sets or clears a mark.
+    pub(crate) const fn with(self, mark: Self, is_set: bool) -> Self {
+        Self(if is_set { self.0 | mark.0 } else { self.0 & !mark.0 })
+    }
 }
 
 impl Line {

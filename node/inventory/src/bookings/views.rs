@@ -6,10 +6,11 @@ use rotunda_booking::codec::wire::Writer;
 use rotunda_booking::goods::GoodView;
 use rotunda_booking::ids::{BookingId, SlotRef, TicketId, big_endian};
 use rotunda_booking::outcome::{BookingStatus, BookingView, LineView, Outcome, Reply, TicketStatus, TicketView};
+use rotunda_booking::pricing::Choice;
 use rotunda_booking::reference::Reference;
 use sha2::{Digest, Sha256};
 
-use super::rows::{Booking, Line, Record, RecordId};
+use super::rows::{Booking, Line, Marks, Record, RecordId};
 use super::ticket_issue::{IssuedTicket, TicketIssue};
 use crate::catalogue::{Catalogue, VenueRow};
 use crate::keys::Key;
@@ -70,6 +71,9 @@ pub(crate) fn write_booking(writer: &mut Writer, venue: &VenueRow, id: RecordId,
         writer.put(&line.unit_price);
         writer.put(&line.tax);
         writer.put(&line.total);
+        if line.marks != Marks::default() {
+            writer.put_added(120, &choice(line));
+        }
         writer.put(&line.cancelled);
     }
     writer.put(&booking.total());
@@ -91,7 +95,15 @@ pub(crate) fn line_view(venue: &VenueRow, line: &Line) -> LineView {
         unit_price: line.unit_price,
         tax: line.tax,
         total: line.total,
+        choice: choice(line),
         cancelled: line.cancelled,
+    }
+}
+
+fn choice(line: &Line) -> Choice {
+    Choice {
+        pax: line.marks.has(Marks::CHOSEN_PAX).then_some(line.pax),
+        amount: line.marks.has(Marks::NAMED_PRICE).then_some(line.unit_price),
     }
 }
 

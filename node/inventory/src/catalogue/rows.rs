@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rotunda_booking::catalogue::{ProductDefinition, VenueDefinition};
+use rotunda_booking::catalogue::{GoodKind, ProductDefinition, VenueDefinition};
 use rotunda_booking::codec::wire::Wire;
 use rotunda_booking::command::Rules;
 use rotunda_booking::goods;
@@ -65,6 +65,8 @@ pub(crate) struct Catalogue {
     pub(crate) unit_numbers: Vec<Vec<u16>>,
     /// For each good, the numbers of its kind's name ([`goods::ledger_name`]) and of its id.
     pub(crate) good_numbers: Vec<(u16, u16)>,
+    /// The same for each id of a booking fee.
+    pub(crate) fee_numbers: BTreeMap<String, (u16, u16)>,
 }
 
 impl Catalogue {
@@ -105,6 +107,11 @@ impl Catalogue {
         for good in &definition.goods {
             good_numbers.push((number_of(goods::ledger_name(good.kind))?, number_of(&good.slug)?));
         }
+        let mut fee_numbers = BTreeMap::new();
+        for fee in definition.products.iter().flat_map(|product| &product.fees) {
+            let group = number_of(goods::ledger_name(GoodKind::Fee))?;
+            fee_numbers.insert(fee.slug.clone(), (group, number_of(&fee.slug)?));
+        }
         let new_names: Vec<String> = new_names.into_iter().map(str::to_owned).collect();
         row.names.extend(new_names);
         Some(Self {
@@ -113,6 +120,7 @@ impl Catalogue {
             product_numbers,
             unit_numbers,
             good_numbers,
+            fee_numbers,
         })
     }
 

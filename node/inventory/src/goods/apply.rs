@@ -169,6 +169,7 @@ fn priced(catalogue: &Catalogue, line: &Resolved<'_>, quantity: u32) -> Result<G
         total,
         tax: money::contained_tax(total, line.good.tax_basis_points),
         tax_basis_points: line.good.tax_basis_points,
+        basis: Default::default(),
         cancelled: false,
         valid_months: line.good.valid_months,
         gift_card: None,

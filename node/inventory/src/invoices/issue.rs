@@ -10,6 +10,7 @@
 
 use rotunda_booking::catalogue::{GoodKind, Seller};
 use rotunda_booking::command::Rules;
+use rotunda_booking::goods::FIRST_LINE;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::invoices::{Corrected, Document, DocumentKind, DocumentLine, LineKind, Settled};
 use rotunda_booking::money::contained_tax;
@@ -74,7 +75,7 @@ impl Items {
         let mut items = Self {
             sold: reversed.split_off(posting.reversed.len()),
             reversed: sum(&reversed),
-            credit_notes: credit_notes(&index, reversed),
+            credit_notes: credit_notes(&index, posting.reversed, reversed),
             index,
             is_rounded_by_rate: transaction.rules >= Rules::V4 && rounding::is_by_rate(&catalogue.definition),
         };
@@ -122,7 +123,6 @@ pub(crate) fn issue(
         index.positions.push(document.position);
     }
     let has_tickets = sold.iter().any(|line| line.kind == LineKind::Ticket);
-    let has_goods = sold.iter().any(|line| line.kind != LineKind::Ticket);
     let mut invoice = None;
     if let Some(seller) = catalogue.definition.seller.as_ref().filter(|_| sum(&sold) > 0) {
         let draft = Draft {
@@ -145,8 +145,10 @@ pub(crate) fn issue(
     if has_tickets {
         index.tickets.clone_from(&invoice);
     }
-    if has_goods {
-        index.goods = invoice;
+    match posting.sold.iter().find(|item| item.line >= FIRST_LINE) {
+        Some(_) if posting.reversed.is_empty() => index.goods = invoice,
+        Some(fee) => index.later_fees.push((fee.line, invoice)),
+        None => {}
     }
     if !index.positions.is_empty() {
         *transaction.row_mut::<BookingDocuments>(posted.booking)? = Some(index);
@@ -168,7 +170,8 @@ fn line(catalogue: &Catalogue, item: u16, sold: &SaleItem) -> DocumentLine {
         ),
         Article::Good { kind, name } => {
             let kind = match kind {
-                GoodKind::Item | GoodKind::Pass | GoodKind::Fee => LineKind::Item,
+                GoodKind::Item | GoodKind::Pass => LineKind::Item,
+                GoodKind::Fee => LineKind::Fee,
                 GoodKind::Donation => LineKind::Donation,
                 GoodKind::GiftCard => LineKind::GiftCard,
             };
@@ -216,12 +219,16 @@ fn sum(lines: &[DocumentLine]) -> i64 {
 }
 
 /// Groups reversed items by the invoice that has them.
-fn credit_notes(index: &BookingDocuments, reversed: Vec<DocumentLine>) -> Vec<Draft> {
+fn credit_notes(index: &BookingDocuments, items: &[SaleItem], reversed: Vec<DocumentLine>) -> Vec<Draft> {
     let mut drafts: Vec<Draft> = Vec::new();
-    for line in reversed {
+    for (item, line) in items.iter().zip(reversed) {
         let corrects = match line.kind {
             LineKind::Ticket => &index.tickets,
             LineKind::Item | LineKind::Donation | LineKind::GiftCard => &index.goods,
+            LineKind::Fee => {
+                let later = index.later_fees.iter().rfind(|(first, _)| *first <= item.line);
+                later.map_or(&index.goods, |(_, invoice)| invoice)
+            }
         };
         match drafts.iter_mut().find(|draft| draft.corrects == *corrects) {
             Some(draft) => draft.lines.push(line),

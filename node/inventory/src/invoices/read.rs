@@ -195,9 +195,10 @@ impl<'a> StoredDocuments<'a> {
         let mut editions = Vec::with_capacity(numbers.len());
         for number in numbers {
             let mut edition: VenueDefinition = required(self.rows, edition_key(self.venue, number), "an edition")?;
-            edition
-                .products
-                .retain(|product| named.contains(&(true, &product.slug)));
+            edition.products.retain(|product| {
+                named.contains(&(true, &product.slug))
+                    || product.fees.iter().any(|fee| named.contains(&(false, &fee.slug)))
+            });
             edition.goods.retain(|good| named.contains(&(false, &good.slug)));
             editions.push((number, edition));
         }

@@ -62,6 +62,9 @@ pub(crate) struct BookingDocuments {
     pub(super) positions: Vec<u64>,
     /// The invoice that has the booking's current tickets, if one does.
     pub(super) tickets: Option<Corrected>,
+    /// The invoices of fees that were charged after the sale, each with the number of its first such line.
+    #[wire(added = 120)]
+    pub(super) later_fees: Vec<(u16, Option<Corrected>)>,
     /// The invoice that has the booking's goods, if one does. It is an older one after an exchange, which keeps them.
     pub(super) goods: Option<Corrected>,
 }

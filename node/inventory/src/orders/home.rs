@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 
 use rotunda_booking::catalogue::bounds::MAX_LEGS;
 use rotunda_booking::command::Rules;
+use rotunda_booking::goods::merged_fees;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::orders::{
     DebitSource, Event, Instruction, LegRecord, NewOrder, Order, OrderId, OrderRecord, OrderStatus, RefundRecord,
@@ -87,6 +88,7 @@ pub(super) fn place(
             secret: booking.secret,
         }),
         lines: booking.lines.len() as u16,
+        held_fees: merged_fees(&views::goods(&catalogue.row, &booking).collect::<Vec<_>>()),
         held_lines: booking
             .lines
             .iter()
@@ -97,6 +99,7 @@ pub(super) fn place(
         venue: *venue,
         booking: None,
         lines: 0,
+        held_fees: Vec::new(),
         held_lines: Vec::new(),
     });
     let bundled = order.places.hold.lines.iter().filter(|_| bundle.is_some());
@@ -104,7 +107,7 @@ pub(super) fn place(
         secret: order.secret,
         channel: order.places.hold.channel,
         bundle: order.places.bundle.clone(),
-        bundle_units: bundled.map(|line| (line.unit.clone(), line.quantity)).collect(),
+        bundle_units: bundled.map(|line| (line.unit_id().to_owned(), line.quantity)).collect(),
         has_contact: order.contact.is_some(),
         created_at: now,
         expires_at,
@@ -341,7 +344,10 @@ impl<'a, 'b> Change<'a, 'b> {
             });
         }
         if self.record.state.status == OrderStatus::Done {
-            self.record.legs.iter_mut().for_each(|leg| leg.held_lines.clear());
+            for leg in &mut self.record.legs {
+                leg.held_lines.clear();
+                leg.held_fees.clear();
+            }
         }
         self.return_at_counter()?;
         self.post_gift_cards()?;

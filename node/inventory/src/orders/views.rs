@@ -28,7 +28,9 @@ pub(crate) fn order(
         offset_minutes: booking.offset_minutes(),
         time: now,
         order: order.clone(),
+        // Fees follow the goods, so these keep their numbers.
         goods: goods(venue, booking)
+            .filter(|good| !good.is_fee())
             .map(|good| GoodView {
                 gift_card: None,
                 ..good

@@ -81,6 +81,11 @@ impl<'a> Issued<'a> {
         let product = self.product(line);
         let named = match line.kind {
             LineKind::Ticket => product.map(|product| (&product.name, &product.texts)),
+            LineKind::Fee => {
+                let mut fees = self.names.products.iter().flat_map(|product| &product.fees);
+                fees.find(|fee| fee.slug == line.product && fee.name == line.fallback_name)
+                    .map(|fee| (&fee.name, &fee.texts))
+            }
             _ => self.names.good(&line.product).map(|good| (&good.name, &good.texts)),
         };
         let name = named.map_or(line.fallback_name.as_str(), |(name, translations)| {
@@ -223,7 +228,7 @@ pub(crate) struct Tax<'a> {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DocumentLine)]
 pub(crate) struct Line<'a> {
-    /// `ticket`, `item`, `donation` or `gift_card`.
+    /// `ticket`, `item`, `fee`, `donation` or `gift_card`.
     #[schema(example = "ticket")]
     kind: &'static str,
     /// Id of the product or the good.

@@ -386,6 +386,7 @@ fn sold_leg(venue: &VenueDefinition, leg: u32, people: u32, now: Timestamp) -> S
                 unit_price,
                 tax,
                 total,
+                choice: Default::default(),
                 cancelled: false,
             }
         });

@@ -142,7 +142,17 @@ impl<'a> Summary<'a> {
                             let step = Payable::of(&self.definition.currency).step;
                             known = (
                                 rules,
-                                lowest_price(product, |unit| unit_price(product, unit, &sale, step)),
+                                lowest_price(product, |unit| {
+                                    unit_price(
+                                        product,
+                                        unit,
+                                        &sale,
+                                        &rotunda_booking::pricing::Basket::single(
+                                            rotunda_booking::command::Channel::Web,
+                                        ),
+                                        step,
+                                    )
+                                }),
                             );
                         }
                         let price = known.1;

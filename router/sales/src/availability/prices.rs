@@ -39,7 +39,16 @@ impl<'a> PriceLists<'a> {
         let step = Payable::of(&definition.currency).step;
         let price = |unit: &UnitDefinition| UnitPrice {
             unit: unit.slug.clone(),
-            price: Money::owned(unit_price(product, unit, &sale, step), &definition.currency),
+            price: Money::owned(
+                unit_price(
+                    product,
+                    unit,
+                    &sale,
+                    &rotunda_booking::pricing::Basket::single(rotunda_booking::command::Channel::Web),
+                    step,
+                ),
+                &definition.currency,
+            ),
         };
         let list = self.lists.entry((position, sale.matching(product)));
         let list = list.or_insert_with(|| product.units.iter().map(price).collect());

@@ -5,6 +5,7 @@
 use rotunda_booking::outcome::{BookingStatus, BookingView, LineView, TicketView};
 use rotunda_booking::time::Timestamp;
 
+use crate::bookings::fees::FeeLine;
 use crate::catalogue::goods::GoodLine;
 use crate::views::{channel_label, ticket_label};
 
@@ -40,10 +41,13 @@ pub(crate) fn write(view: &BookingView) -> String {
     }
     json.push(']');
     if !view.goods.is_empty() {
-        // Few bookings have goods, so serde writes them. That cannot fail: they have no maps.
         let goods = GoodLine::all(&view.goods, view.status == BookingStatus::Cancelled, &view.currency);
-        json.push_str(",\"goods\":");
-        json.push_str(&serde_json::to_string(&goods).unwrap_or_default());
+        push_list(&mut json, ",\"goods\":", &goods);
+        push_list(
+            &mut json,
+            ",\"fees\":",
+            &FeeLine::all(&view.goods, None, &view.currency),
+        );
     }
     push_money(&mut json, "total", view.total, &view.currency);
     let times = [
@@ -80,6 +84,14 @@ pub(crate) fn write_rebooked(view: &BookingView, difference: i64) -> String {
     json
 }
 
+/// Few bookings have these lists, so serde writes them. That cannot fail: they have no maps.
+fn push_list(json: &mut String, key: &str, list: &[impl serde::Serialize]) {
+    if !list.is_empty() {
+        json.push_str(key);
+        json.push_str(&serde_json::to_string(list).unwrap_or_default());
+    }
+}
+
 fn push_line(json: &mut String, line: &LineView, currency: &str) {
     json.push_str("{\"slot\":");
     push_slot(json, line);
@@ -87,6 +99,13 @@ fn push_line(json: &mut String, line: &LineView, currency: &str) {
     push_string(json, &line.unit);
     json.push_str(",\"quantity\":");
     json.push_str(itoa::Buffer::new().format(line.quantity));
+    if let Some(pax) = line.choice.pax {
+        json.push_str(",\"pax\":");
+        json.push_str(itoa::Buffer::new().format(pax));
+    }
+    if let Some(amount) = line.choice.amount {
+        push_money(json, "amount", amount, currency);
+    }
     push_money(json, "unit_price", line.unit_price, currency);
     push_money(json, "tax", line.tax, currency);
     push_money(json, "total", line.total, currency);
@@ -164,6 +183,7 @@ mod tests {
     use rotunda_booking::goods::GoodView;
     use rotunda_booking::ids::{BookingId, SlotRef, TicketId, VenueNo};
     use rotunda_booking::outcome::TicketStatus;
+    use rotunda_booking::pricing::Choice;
 
     use super::*;
     use crate::views::Booking;
@@ -182,17 +202,25 @@ mod tests {
     }
 
     fn lines() -> impl Strategy<Value = LineView> {
-        (slots(), any::<String>(), any::<u32>(), any::<[i64; 3]>(), any::<bool>()).prop_map(
-            |(slot, unit, quantity, [unit_price, tax, total], cancelled)| LineView {
-                slot,
-                unit,
-                quantity,
-                unit_price,
-                tax,
-                total,
-                cancelled,
-            },
+        (
+            slots(),
+            any::<String>(),
+            any::<u32>(),
+            any::<[i64; 3]>(),
+            any::<(Option<u32>, Option<i64>, bool)>(),
         )
+            .prop_map(
+                |(slot, unit, quantity, [unit_price, tax, total], (pax, amount, cancelled))| LineView {
+                    choice: Choice { pax, amount },
+                    slot,
+                    unit,
+                    quantity,
+                    unit_price,
+                    tax,
+                    total,
+                    cancelled,
+                },
+            )
     }
 
     fn goods() -> impl Strategy<Value = GoodView> {

@@ -329,7 +329,8 @@ pub struct GoodLine<'a> {
 impl<'a> GoodLine<'a> {
     /// The lines for the goods of a booking. `all_cancelled` says whether the whole booking is cancelled.
     pub fn all(goods: &'a [GoodView], all_cancelled: bool, currency: &'a str) -> Vec<Self> {
-        let lines = (FIRST_LINE..).zip(goods).map(|(line, good)| {
+        let chosen = (FIRST_LINE..).zip(goods).filter(|(_, good)| !good.is_fee());
+        let lines = chosen.map(|(line, good)| {
             let cancelled = all_cancelled || good.cancelled;
             Self {
                 line,

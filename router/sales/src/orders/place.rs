@@ -6,6 +6,7 @@ use axum::response::Response;
 use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::{Command, Operation};
+use rotunda_booking::goods::merged_fees;
 use rotunda_booking::ids::CommandKey;
 use rotunda_booking::orders::{
     Event, LegProgress, LegStep, NewLeg, NewOrder, OrderCommand, OrderId, OrderView, Report,
@@ -147,6 +148,18 @@ async fn hold_leg(call: &Call, order: &mut OrderView, leg: u16, wanted: &WantedL
     let Outcome::Booking(booking) = &applied.outcome else {
         return Err(applied.unexpected_outcome());
     };
+    let fees = merged_fees(&booking.goods);
+    if !fees.is_empty() {
+        let held = Report::FeesHeld {
+            leg,
+            fees: fees.clone(),
+        };
+        call.state
+            .worker
+            .report(order.id, held)
+            .await
+            .map_err(cluster_problem)?;
+    }
     let total = booking.total;
     let held = Report::LegHeld {
         leg,
@@ -168,6 +181,7 @@ async fn hold_leg(call: &Call, order: &mut OrderView, leg: u16, wanted: &WantedL
     if let Some(record) = order.order.legs.get_mut(usize::from(leg)) {
         (record.booking, record.lines) = (Some(booking.id), booking.lines.len() as u16);
         record.held_lines.clone_from(&booking.lines);
+        record.held_fees = fees;
     }
     order.order.state.apply(Event::LegHeld { leg, total });
     Ok(applied.replayed)

@@ -18,7 +18,7 @@ use utoipa::ToSchema;
 
 use crate::bookings::max_total::MaxTotal;
 use crate::bookings::{HoldLine, check_channel, fingerprint_line, line_field, must_fit_into_a_booking, parse_lines};
-use crate::catalogue::goods::{self, WantedGood};
+use crate::catalogue::goods::{self, NamedAmount, WantedGood};
 use crate::views::ChannelName;
 
 /// An order to place: either a bundle, or single lines. Both can have goods, and goods need no line.
@@ -75,6 +75,10 @@ pub(crate) struct OrderLine {
     /// Number of units.
     #[schema(minimum = 1)]
     quantity: u32,
+    /// For a unit with `max_pax`: the persons on each ticket. Default: the unit's `pax`.
+    pax: Option<u32>,
+    /// For a unit with `suggested_price`: the price of each ticket. Default and minimum: its price in availability.
+    amount: Option<NamedAmount>,
     /// For a unit that `requires` something of the visitor: a signed claim, as for a booking.
     claim: Option<String>,
 }
@@ -358,7 +362,14 @@ fn line_legs(
         venues[leg].1.push(Origin::Line(n));
         must_fit_into_a_booking(venues[leg].1.len())?;
         leg_of_line.push(leg);
-        hold_lines.push(HoldLine::new(line.slot, line.unit, line.quantity, line.claim));
+        hold_lines.push(HoldLine::new(
+            line.slot,
+            line.unit,
+            line.quantity,
+            line.pax,
+            line.amount,
+            line.claim,
+        ));
     }
     let mut legs: Vec<WantedLeg> = venues
         .into_iter()

@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 
 use super::debits_view::Debits;
 use super::refund_terms::RefundTerms;
+use crate::bookings::fees::FeeLine;
 use crate::catalogue::goods::GoodLine;
 use crate::views::{Money, Ticket};
 
@@ -71,6 +72,9 @@ pub struct Order<'a> {
     /// Items, donations and gift cards. They belong to the first museum, and count in its `total`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     goods: Vec<GoodLine<'a>>,
+    /// Fees. They count in `total`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    fees: Vec<FeeLine<'a>>,
     #[serde(flatten)]
     debits: Debits<'a>,
     /// The payments, in the order in which they were created.
@@ -156,6 +160,12 @@ pub(crate) struct Item<'a> {
     unit: &'a str,
     /// Number of units.
     quantity: u32,
+    /// For a unit with `max_pax`: the persons on each ticket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pax: Option<u32>,
+    /// For a unit with `suggested_price`: the price that the buyer has named for each ticket.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    amount: Option<Money<'a>>,
     /// Price of all units, tax included. In a bundle: this museum's share.
     total: Money<'a>,
     /// Tax, included in `total`.
@@ -298,6 +308,7 @@ impl<'a> Order<'a> {
             Some((first, leg))
         });
         let mut tax = 0;
+        let mut fees = Vec::new();
         let mut legs = Vec::with_capacity(order.legs.len());
         for ((first, leg), price) in numbered.clone().zip(&state.legs) {
             let booking = booking_of(leg);
@@ -308,6 +319,10 @@ impl<'a> Order<'a> {
                 .filter(|line| !is_gone(line))
                 .map(|line| line.tax)
                 .sum::<i64>();
+            let goods = booking.map_or(&leg.held_fees, |booking| &booking.goods);
+            let charged = goods.iter().filter(|good| good.is_fee() && !good.cancelled);
+            tax += charged.map(|fee| fee.tax).sum::<i64>();
+            fees.extend(FeeLine::all(goods, Some(&slug(leg)), currency));
             let items = (first..).zip(lines);
             legs.push(Leg {
                 venue: slug(leg),
@@ -324,7 +339,9 @@ impl<'a> Order<'a> {
             Some(home) => (&home.goods, is_cancelled(home)),
             None => (&view.goods, false),
         };
-        let remaining = goods.iter().filter(|good| !good.cancelled && !are_goods_cancelled);
+        let remaining = goods
+            .iter()
+            .filter(|good| !good.is_fee() && !good.cancelled && !are_goods_cancelled);
         tax += remaining.map(|good| good.tax).sum::<i64>();
         let tickets = sold.iter().flat_map(|SoldLeg { booking, codes }| {
             booking.tickets.iter().zip(codes).map(|(ticket, code)| OrderTicket {
@@ -356,6 +373,7 @@ impl<'a> Order<'a> {
             changes: Some(state.changes()).filter(|count| *count > 0),
             legs,
             goods: GoodLine::all(goods, are_goods_cancelled, currency),
+            fees,
             debits: Debits::new(view),
             payments: payments(view),
             payment_processing: false,
@@ -400,6 +418,8 @@ impl<'a> Item<'a> {
             starts_at: line.slot.start.to_rfc3339(line.slot.offset_minutes),
             unit: &line.unit,
             quantity: line.quantity,
+            pax: line.choice.pax,
+            amount: line.choice.amount.map(|amount| Money::new(amount, currency)),
             total: Money::new(line.total, currency),
             tax: Money::new(line.tax, currency),
             cancelled,

@@ -213,6 +213,7 @@ pub(super) fn held(at: i64, seq: u64, n: i64, quantity: u32) -> (Operation, Book
             unit_price: 100,
             tax: 0,
             total: 100 * i64::from(quantity),
+            choice: Default::default(),
             cancelled: false,
         }],
         total: 100 * i64::from(quantity),

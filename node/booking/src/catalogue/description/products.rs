@@ -162,7 +162,7 @@ pub struct PriceRuleDescription {
     pub prices: BTreeMap<String, i64>,
     /// The sale is in one of these channels: `web`, `kiosk`, `counter`, `reseller`, `phone`. Default: all.
     pub channels: Option<Vec<String>>,
-    /// The booking has at least this many units in the slot.
+    /// The booking has at least this many tickets in the slot whose price the rule changes.
     pub min_quantity: Option<i64>,
 }
 

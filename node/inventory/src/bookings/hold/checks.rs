@@ -3,12 +3,13 @@
 //! Checks come in a fixed order, first those of the request itself, then those that depend on time and sales. Each
 //! check covers all lines, so a refusal names every line with the same problem.
 
-use rotunda_booking::command::{Channel, LineRequest};
+use rotunda_booking::command::{Channel, LineRequest, Rules};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Refusal, RefusalCode};
 use rotunda_booking::time::Timestamp;
 use smallvec::SmallVec;
 
+use super::party::find_unit;
 use super::{MAX_LINES, MAX_PERSONS, Problems, ResolvedLine};
 use crate::catalogue::Catalogue;
 use crate::machine::{CommandError, Transaction};
@@ -37,6 +38,7 @@ pub(super) fn resolve<'a>(
     catalogue: &'a Catalogue,
     venue: VenueNo,
     requests: &'a [LineRequest],
+    rules: Rules,
 ) -> Result<SmallVec<[ResolvedLine<'a>; 2]>, Refusal> {
     let mut problems = Problems::default();
     for (number, line) in requests.iter().enumerate() {
@@ -55,7 +57,7 @@ pub(super) fn resolve<'a>(
             continue;
         };
         let product = &catalogue.definition.products[position];
-        let Some(unit) = catalogue.unit(position, &request.unit) else {
+        let Some((unit, pax, is_plain)) = find_unit(catalogue, position, request, rules) else {
             problems.add(number, None, format!("{} has no unit {}", product.slug, request.unit));
             continue;
         };
@@ -64,6 +66,8 @@ pub(super) fn resolve<'a>(
             position,
             product,
             unit: &product.units[unit],
+            pax,
+            is_plain,
             unit_number: catalogue.unit_numbers[position][unit],
             id: SlotId {
                 venue,
@@ -95,7 +99,7 @@ pub(super) fn find_slots<'a>(
             continue;
         };
         // `mutant!`: a deliberate bug that only the simulator activates, to check that its tests find it.
-        let pax = if mutant!(FamilyCountsAsOne) { 1 } else { line.unit.pax };
+        let pax = if mutant!(FamilyCountsAsOne) { 1 } else { line.pax };
         let places = line.request.quantity.saturating_mul(pax);
         match demands.iter_mut().find(|demand| demand.id == line.id) {
             Some(demand) => demand.places = demand.places.saturating_add(places),
@@ -156,7 +160,7 @@ pub(super) fn check_quantities(lines: &[ResolvedLine<'_>]) -> Result<(), Refusal
     )?;
     let persons: u64 = lines
         .iter()
-        .map(|line| u64::from(line.request.quantity) * u64::from(line.unit.pax))
+        .map(|line| u64::from(line.request.quantity) * u64::from(line.pax))
         .sum();
     if persons > MAX_PERSONS {
         let detail = format!("a booking is for at most {MAX_PERSONS} persons; make several bookings");
@@ -271,7 +275,7 @@ pub(super) fn check_pools(
             continue;
         }
         for (number, line) in lines.iter().enumerate().filter(|(_, line)| line.id == demand.id) {
-            let left = free.left / line.unit.pax.max(1);
+            let left = free.left / line.pax.max(1);
             problems.add(number, Some(left), format!("{left} left"));
         }
     }

@@ -7,6 +7,7 @@ use rotunda_booking::vouchers::GiftCardCode;
 
 use super::Booking;
 use crate::catalogue::Catalogue;
+use crate::fees::FeeBasis;
 
 /// What a booking stores about its sale besides the slot lines. A booking without goods at a venue without a seller has
 /// none.
@@ -37,6 +38,9 @@ pub(crate) struct Good {
     /// Tax contained in `total`.
     pub(crate) tax: i64,
     pub(crate) tax_basis_points: u32,
+    /// What a fee was charged for.
+    #[wire(added = 120)]
+    pub(crate) basis: FeeBasis,
     /// Whether the line was cancelled individually.
     pub(crate) cancelled: bool,
     /// Months for which a gift card is valid from its sale.

@@ -37,6 +37,14 @@ impl Change<'_, '_> {
                     total: *total,
                 }
             }
+            Report::FeesHeld { leg, fees } => {
+                if let Some(known) = record.legs.get_mut(usize::from(*leg))
+                    && known.booking.is_none()
+                {
+                    known.held_fees.clone_from(fees);
+                }
+                return Ok(());
+            }
             Report::PaymentRequested(NewPayment {
                 provider,
                 return_url,

@@ -61,7 +61,7 @@ pub(crate) struct PriceRule<'a> {
     /// The sale is in one of these channels.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     channels: Vec<&'static str>,
-    /// The booking has at least this many units in the slot.
+    /// The booking has at least this many tickets in the slot whose price the rule changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     min_quantity: Option<u32>,
 }
