@@ -1,5 +1,6 @@
 /** What the stories of the counter share: museums that are open now, and a signed-in cashier. */
 
+import decodeQR from '../../router/web/static/vendor/qr/decode.js';
 import { TIME_ZONE } from './gate-support.js';
 import { dayFromNow, startProxy, until } from './support/index.js';
 
@@ -154,6 +155,22 @@ export async function loseAndReload(counter, match, button) {
   await counter.page.goto('about:blank');
   rule.remove();
   await counter.page.goBack();
+}
+
+/** Reads the first QR code of the paper from its drawing. */
+export async function printedCode(page, selector) {
+  const svg = page.locator(`.receipt ${selector} svg`).first();
+  const { side, pixels } = await svg.evaluate((drawing) => {
+    const side = (drawing.viewBox.baseVal.width + 4) * 4;
+    const canvas = new OffscreenCanvas(side, side).getContext('2d');
+    canvas.fillStyle = 'white';
+    canvas.fillRect(0, 0, side, side);
+    canvas.fillStyle = 'black';
+    canvas.setTransform(4, 0, 0, 4, 8, 8);
+    canvas.fill(new Path2D(drawing.firstElementChild.getAttribute('d')));
+    return { side, pixels: canvas.getImageData(0, 0, side, side).data };
+  });
+  return decodeQR({ width: side, height: side, data: pixels });
 }
 
 export const referenceOn = (paper) => /Booking (\S+)/.exec(paper)[1];

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import decodeQR from '../../router/web/static/vendor/qr/decode.js';
-import { catalogueOf, counterStories, museum, referenceOn, SELLER } from './counter-support.js';
+import { catalogueOf, counterStories, museum, printedCode, referenceOn, SELLER } from './counter-support.js';
 import { setUpStories, until } from './support/index.js';
 
 const stories = await setUpStories({
@@ -16,22 +15,6 @@ const { api, cluster } = stories;
 const { ledgerOf, openCounter, openDevice, slotAt } = counterStories(stories);
 
 const euros = (amount) => ({ amount, currency: 'EUR' });
-
-/** Reads the first QR code of the paper from its drawing. */
-async function printedCode(page, selector) {
-  const svg = page.locator(`.receipt ${selector} svg`).first();
-  const { side, pixels } = await svg.evaluate((drawing) => {
-    const side = (drawing.viewBox.baseVal.width + 4) * 4;
-    const canvas = new OffscreenCanvas(side, side).getContext('2d');
-    canvas.fillStyle = 'white';
-    canvas.fillRect(0, 0, side, side);
-    canvas.fillStyle = 'black';
-    canvas.setTransform(4, 0, 0, 4, 8, 8);
-    canvas.fill(new Path2D(drawing.firstElementChild.getAttribute('d')));
-    return { side, pixels: canvas.getImageData(0, 0, side, side).data };
-  });
-  return decodeQR({ width: side, height: side, data: pixels });
-}
 
 test('a day with cash, cards, goods, gift cards and refunds ends without a difference, as the ledger says', async (t) => {
   await api.post('/v1/admin/promo-codes', { code: 'HALF', network: 'counters', basis_points: 5000 });

@@ -83,6 +83,7 @@ async function furnish(venue, label) {
     ['gift-card-new', 'gift-cards?new=true'],
     ['bookings', `bookings?day=${day}`],
     ['booking', `booking?reference=${reference}`, (page) => page.locator('#ask').click()],
+    ['visitors', `visitors?day=${day}`],
     ['owed', 'owed'],
     ['owed-refund', `owed?booking=${returned.reference}`],
     ['owed-unpaid', `owed?booking=${bill.reference}`],

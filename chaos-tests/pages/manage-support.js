@@ -140,8 +140,13 @@ export async function setUpManagers(...venues) {
       api.book({ venue, slot, units: { adult }, channel: 'counter', payment }),
 
     /** Signs a new token in, and opens a screen. The other options are those of `browser.open`. */
-    async signIn(t, venue, address, { role = 'manager', name, target = cluster.url, ...options } = {}) {
-      const token = await api.createToken(role, [venue], name);
+    async signIn(
+      t,
+      venue,
+      address,
+      { role = 'manager', venues = [venue], name, target = cluster.url, ...options } = {},
+    ) {
+      const token = await api.createToken(role, venues, name);
       const proxy = await startProxy(t, target);
       const manager = new Manager({ ...(await browser.open(t, options)), proxy, venue });
       const headers = { authorization: `Bearer ${token}` };

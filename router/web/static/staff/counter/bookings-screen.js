@@ -5,7 +5,19 @@
 import { formatNumber, language } from '../texts.js';
 import { html, isolated } from '../view.js';
 import * as parts from './parts.js';
-import { balanceOf, documentsOf, isSold, itemsOf, paidAtCounter, pathOf, remainingOf, sumOf } from './purchase.js';
+import {
+  balanceOf,
+  billOf,
+  documentsOf,
+  feesOf,
+  hasQuestions,
+  isSold,
+  itemsOf,
+  paidAtCounter,
+  pathOf,
+  remainingOf,
+  sumOf,
+} from './purchase.js';
 import { printSale } from './receipt.js';
 import { get, loadModule, modules, now, showFailure, using } from './server.js';
 import { show, state, update, venueId, venuePath } from './state.js';
@@ -151,6 +163,12 @@ export function bookingsScreen() {
   </div>`;
 }
 
+export function bookingAnswersScreen() {
+  const back = () =>
+    state.screen === 'answers' && update({ screen: 'booking', answers: undefined, problem: undefined });
+  return state.opened && modules['answers-screen'].answersScreen(state.opened.purchase, back, back);
+}
+
 export function bookingScreen() {
   if (!state.opened) return undefined;
   const { opened } = state;
@@ -174,27 +192,34 @@ export function bookingScreen() {
     chosen.length > 0
       ? using('refund', ({ startRefund }) => startRefund({ purchase, lines: selected }))
       : update({ problem: text('chooseLines') });
+  const openAnswers = () =>
+    using('answers-screen', async ({ loadAnswers }) => {
+      await loadAnswers(purchase);
+      if (state.screen === 'booking') update({ screen: 'answers' });
+    });
   const paid = paidAtCounter(purchase);
   const ways = /** @type {const} */ (['card', 'cash']).flatMap((way) => (paid[way] > 0 ? text(way) : []));
-  const admitted = purchase.tickets?.filter(({ status }) => ['inside', 'outside', 'used'].includes(status)).length;
+  const admitted = purchase.tickets?.filter(
+    ({ status, pass }) => pass?.used || ['inside', 'outside', 'used'].includes(status),
+  ).length;
   return html`
     <div class="work">
       ${heading(html`<bdi>${purchase.reference}</bdi> <small>${text(statusOf(purchase))}</small>`)}
       ${balance !== undefined && (balance !== 0 || purchase.exchange) && modules.debt.debtNotes(purchase, balance)}
       ${parts
         .bySlot(itemsOf(purchase))
-        .map(
-          ({ slot, lines }) =>
-            html`<h3>${slot ? visitName(slot) : text('goods')}</h3><ul class="items">${lines.map(itemRow)}</ul>`,
-        )}
+        .map(({ title, lines }) => html`<h3>${title}</h3><ul class="items">${lines.map(itemRow)}</ul>`)}
       ${decision(text('back'), () => update({ screen: 'bookings', problem: undefined }), canChange && text('refundSelected'), refund)}
     </div>
     <section class="sale" aria-label=${text('thisSale')}>
       <div class="lines">
         <h3>${venueTime(purchase.confirmed_at ?? purchase.created_at, 'both')}</h3>
         ${purchase.discount && html`<p>${parts.discountNote(purchase)}</p>`}
+        ${parts.itemLists(feesOf(purchase))}
+        ${parts.termsOf(purchase, remainingOf(purchase)).map((terms) => html`<p>${terms}</p>`)}
         ${admitted ? html`<p>${filled('admitted', { n: admitted })}</p>` : undefined}
         ${canChange && html`<button onClick=${() => printSale(purchase, { isCopy: true })}>${text('printAgain')}</button>`}
+        ${canChange && hasQuestions(purchase) && html`<button onClick=${openAnswers}>${text('namesAndAnswers')}</button>`}
         ${documents.map(
           (document) =>
             html`<a class="button" target="_blank" rel="noreferrer" href="${pathOf(purchase)}/documents/${encodeURIComponent(document.number)}?language=${language}">
@@ -202,6 +227,6 @@ export function bookingScreen() {
             </a>`,
         )}
       </div>
-      <div class="checkout">${parts.totalLine(ways.join(' + '), sumOf(remainingOf(purchase)))}</div>
+      <div class="checkout">${parts.totalLine(ways.join(' + '), sumOf(billOf(purchase)))}</div>
     </section>`;
 }

@@ -2,16 +2,16 @@
  * What the visitor wants, before anything is held.
  * @import { CartLine, Slot } from './types.js'
  */
-import { slotOf } from './catalogue.js';
+import { productOf, slotOf } from './catalogue.js';
+import { modules } from './server.js';
 import { save, saved, state } from './state.js';
-import { money, unitName } from './words.js';
+import { money, unitName, withPersons } from './words.js';
 
 /** Guards against a slip of the finger. The server knows the real limits. */
 export const MAX_QUANTITY = 999;
 
 /** @param {CartLine} line */
-const unitOf = ({ product, unit }) =>
-  state.products.find(({ id }) => id === product)?.units.find(({ id }) => id === unit);
+export const unitOf = ({ product, unit }) => productOf(product)?.units.find(({ id }) => id === unit);
 
 /** @param {CartLine} line */
 export const goodOf = ({ good }) => state.goods.find(({ id }) => id === good);
@@ -19,7 +19,7 @@ export const goodOf = ({ good }) => state.goods.find(({ id }) => id === good);
 /** @param {CartLine} line */
 export function lineName(line) {
   const unit = unitOf(line);
-  return unit ? unitName(unit) : (goodOf(line)?.name ?? line.unit ?? line.good ?? '');
+  return unit ? withPersons(unitName(unit), line.pax) : (goodOf(line)?.name ?? line.unit ?? line.good ?? '');
 }
 
 /**
@@ -29,16 +29,25 @@ export function lineName(line) {
 export function priceOf(line) {
   const inSlot = slotOf(line.product ?? '')?.prices?.find(({ unit }) => unit === line.unit);
   const one = { ...line, quantity: 1 };
-  return line.amount ?? (inSlot ?? unitOf(one) ?? goodOf(one))?.price?.amount ?? 0;
+  return line.amount ?? (modules.rules?.groupPrice(line) ?? inSlot ?? unitOf(one) ?? goodOf(one))?.price?.amount ?? 0;
 }
 
-export const cartTotal = () => saved.cart.lines.reduce((sum, line) => sum + priceOf(line) * line.quantity, 0);
+export const cartFees = () => modules.rules?.cartFees() ?? [];
+
+export const cartTotal = () =>
+  saved.cart.lines.reduce((sum, line) => sum + priceOf(line) * line.quantity, 0) +
+  cartFees().reduce((sum, { total }) => sum + total, 0);
+
+/** One for each person and each pass. */
+export const cartTickets = () =>
+  saved.cart.lines.reduce((sum, line) => sum + (goodOf(line)?.kind === 'pass' ? line.quantity : 0), cartPeople());
 
 export const cartPeople = () =>
-  saved.cart.lines.reduce((sum, line) => sum + (unitOf(line)?.pax ?? 0) * line.quantity, 0);
+  saved.cart.lines.reduce((sum, line) => sum + (line.pax ?? unitOf(line)?.pax ?? 0) * line.quantity, 0);
 
 /** @param {CartLine} line */
-export const keyOf = ({ product, unit, claim, good, amount }) => [product, unit, claim, good, amount].join('/');
+export const keyOf = ({ product, unit, claim, good, amount, pax }) =>
+  [product, unit, claim, good, amount, pax].join('/');
 
 /**
  * Adds, changes or, with 0, removes a line.
@@ -75,13 +84,14 @@ export function chooseSlot({ product, id, day }) {
 
 /** The cart as the body of a hold or an order; nothing if a product has no slot. */
 export function cartRequest() {
-  const { lines: all } = saved.cart;
-  const lines = all.flatMap(({ product, unit, quantity, claim }) =>
-    product ? { slot: slotOf(product)?.id, unit, quantity, claim } : [],
+  const all = saved.cart.lines.map((line) => ({
+    ...line,
+    amount: line.amount === undefined ? undefined : money(line.amount),
+  }));
+  const lines = all.flatMap(({ product, unit, quantity, claim, pax, amount }) =>
+    product ? { slot: slotOf(product)?.id, unit, quantity, claim, pax, amount } : [],
   );
-  const goods = all.flatMap(({ good, quantity, amount }) =>
-    good ? { good, quantity, amount: amount === undefined ? undefined : money(amount) } : [],
-  );
+  const goods = all.flatMap(({ good, quantity, amount }) => (good ? { good, quantity, amount } : []));
   if (lines.some(({ slot }) => !slot)) return undefined;
   return { ...(lines.length > 0 && { lines }), ...(goods.length > 0 && { goods }) };
 }

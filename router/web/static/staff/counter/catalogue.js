@@ -3,12 +3,32 @@
  * @import { Good, Product, Slot, Venue } from './types.js'
  */
 import { hasStatus } from '../api.js';
-import { get, now } from './server.js';
+import { get, loadModule, modules, now } from './server.js';
 import { saved, state, update, venuePath } from './state.js';
 import { dayOf } from './words.js';
 
 /** For this long after midnight, slots of the previous service day may still be running. */
 const NIGHT_MS = 6 * 3_600_000;
+
+/** @param {{ channels?: string[] }} part A product, a unit or a fee. */
+export const isForCounter = ({ channels }) => channels?.includes('counter') ?? true;
+
+/** The products that the counter sells. The others are needed for the names in bookings. */
+export const offered = () =>
+  state.products.filter((product) => isForCounter(product) && product.units.some(isForCounter));
+
+/** @param {string} [id] */
+export const productOf = (id) => state.products.find((product) => product.id === id);
+
+/** The first product that has a free time today. */
+export const firstTab = () => (offered().find(({ id }) => slotsOf(id).some(isOnSale)) ?? offered()[0])?.id ?? '';
+
+/** @param {Good} good */
+export const isLimited = (good) => (good.stock ?? good.stock_per_day ?? good.dates) !== undefined;
+
+/** @param {Product} product */
+const hasRules = ({ fees, keep, release, price_rules: rules, units }) =>
+  fees || keep || release || rules?.some((rule) => rule.min_quantity) || units.some((unit) => unit.max_per);
 
 export async function loadCatalogue() {
   /** @type {[Venue, { products: Product[] }, { goods: Good[] }]} */
@@ -18,8 +38,11 @@ export async function loadCatalogue() {
     // During an upgrade, a router of the previous release has no goods.
     get(`${venuePath}/goods`).catch((error) => (hasStatus(error, 404) ? { goods: [] } : Promise.reject(error))),
   ]);
-  const isTabKept = state.tab ? products.some(({ id }) => id === state.tab) : state.goods.length && goods.length;
-  Object.assign(state, { venue, products, goods, tab: isTabKept ? state.tab : (products[0]?.id ?? '') });
+  if (products.some(({ names, questions }) => names || questions)) await loadModule('answers-screen');
+  if (products.some(hasRules) || goods.some(isLimited)) await loadModule('rules');
+  const keepsGoods = state.goods.length > 0 && goods.length > 0;
+  Object.assign(state, { venue, products, goods });
+  if (!(state.tab ? offered().some(({ id }) => id === state.tab) : keepsGoods)) state.tab = firstTab();
 }
 
 const runningDays = () => [...new Set([dayOf(now() - NIGHT_MS), dayOf(now())])];
@@ -36,6 +59,7 @@ export async function refreshSlots() {
   const days = new Set([...runningDays(), ...Object.values(saved.cart.slots).flatMap((slot) => slot?.day ?? [])]);
   try {
     await Promise.all([...days].map(loadDay));
+    modules.rules?.loadQuotes(true);
     const kept = Object.entries(state.days).filter(([day]) => days.has(day) || day === state.typed.day);
     update({ isOffline: false, days: Object.fromEntries(kept) });
   } catch (error) {
@@ -55,7 +79,7 @@ export const slotsOf = (product, days = runningDays()) =>
       .map((slot) => ({ ...slot, day })),
   );
 
-/** @param {Slot} slot */
+/** @param {{ status: string }} slot */
 export const isOnSale = ({ status }) => status === 'available' || status === 'limited';
 
 /**

@@ -5,12 +5,12 @@ import { fetchSession } from '../session.js';
 import { applyTheme } from '../settings.js';
 import { loadTexts } from '../texts.js';
 import { html, isolated, render } from '../view.js';
-import { loadCatalogue, refreshSlots } from './catalogue.js';
+import { firstTab, loadCatalogue, refreshSlots } from './catalogue.js';
 import { loadDrawers, openDrawer } from './drawer.js';
 import { icon } from './parts.js';
 import { cardScreen, cashScreen, codesScreen, owedScreen, splitScreen } from './pay-screens.js';
-import { applyCode, printLast } from './sale.js';
-import { amountScreen, claimScreen, sellScreen, takeClaim, timesScreen } from './sell-screen.js';
+import { applyCode, askForAnswers, leaveAnswers, printLast, stepBack } from './sale.js';
+import { sellScreen } from './sell-screen.js';
 import { finish, loadModule, modules, now, resume, using } from './server.js';
 import { changes, restore, saved, show, state, update, venueId } from './state.js';
 import { text, venueTime } from './words.js';
@@ -23,11 +23,13 @@ const DOUBLE_TAP_PIXELS = 30;
 
 const SCREENS = {
   sell: sellScreen,
-  times: timesScreen,
-  amount: amountScreen,
-  claim: claimScreen,
+  times: () => modules['choice-screens'].timesScreen(),
+  amount: () => modules['choice-screens'].amountScreen(),
+  claim: () => modules['choice-screens'].claimScreen(),
+  persons: () => modules['choice-screens'].personsScreen(),
   bookings: () => modules['bookings-screen'].bookingsScreen(),
   booking: () => modules['bookings-screen'].bookingScreen(),
+  answers: () => modules['bookings-screen'].bookingAnswersScreen(),
   drawer: () => modules['drawer-screen'].drawerScreen(),
 };
 
@@ -40,6 +42,12 @@ function currentScreen() {
   if (owed) return ['owed', owedScreen(owed)];
   if (debt) return modules.debt.debtScreen(debt);
   if (refund) return [refund.returned ? 'refunded' : 'refund', modules.refund.refundScreen(refund)];
+  if (sale?.answers === 'asking') {
+    return [
+      'answers',
+      modules['answers-screen'].answersScreen(sale, stepBack, (isStored) => leaveAnswers(sale, isStored)),
+    ];
+  }
   if (sale?.isSplitting) return sale.cardPart ? ['card', cardScreen(sale)] : ['split', splitScreen(sale)];
   if (sale?.method) return [sale.method, (sale.method === 'cash' ? cashScreen : cardScreen)(sale)];
   if (sale?.legs) return ['codes', codesScreen(sale)];
@@ -55,7 +63,7 @@ const showDrawer = () =>
   });
 
 function header() {
-  const current = state.screen === 'drawer' ? 'drawer' : state.screen.startsWith('booking') ? 'bookings' : 'sell';
+  const current = state.screen === 'drawer' ? 'drawer' : /booking|answers/.test(state.screen) ? 'bookings' : 'sell';
   const pages = /** @type {const} */ ([
     ['sell', () => show('sell')],
     ['bookings', () => using('bookings-screen', ({ showSoldToday }) => showSoldToday())],
@@ -126,9 +134,9 @@ function drawOnce() {
 
 /** @param {string} code What a hand scanner has typed outside of a field. */
 function onScan(code) {
-  if (saved.sale?.legs && !saved.sale.method && !saved.owed) applyCode('gift-cards', code);
+  if (shownScreen === 'codes') applyCode('gift-cards', code);
   else if (isBusy()) return;
-  else if (state.screen === 'claim') takeClaim(code);
+  else if (state.screen === 'claim') modules['choice-screens'].takeClaim(code);
   else void using('bookings-screen', ({ find }) => find(code));
 }
 
@@ -213,6 +221,7 @@ async function connect() {
       await Promise.all([
         loadCatalogue(),
         loadDrawers(),
+        saved.sale?.answers && loadModule('answers-screen'),
         saved.refund && loadModule('refund'),
         saved.debt && loadModule('debt'),
         saved.pending?.path.includes('/drawers/') && loadModule('drawer-screen'),
@@ -237,7 +246,8 @@ async function start() {
   if (!(await connect())) return;
   await refreshSlots();
   changes.addEventListener('change', draw);
-  draw();
+  changes.addEventListener('change', () => modules.rules?.loadQuotes());
+  update({ tab: firstTab() });
 
   listenToHandScanner(onScan);
   addEventListener('keydown', onKey);
@@ -247,6 +257,7 @@ async function start() {
   addEventListener('offline', () => update({ isOffline: true }));
   document.addEventListener('visibilitychange', () => document.hidden || refreshSlots());
   printLast();
+  askForAnswers();
   void resume();
   void keepFresh();
 }

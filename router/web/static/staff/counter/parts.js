@@ -3,11 +3,12 @@
  * @import { Item, Sold } from './types.js'
  */
 import { formatAmount } from '../office/money.js';
+import { termsInWords } from '../office/terms.js';
 import { formatNumber } from '../texts.js';
 import { html, isolated } from '../view.js';
 import { inCoins } from './drawer.js';
 import { state, update } from './state.js';
-import { amount, filled, itemName, text, visitName } from './words.js';
+import { amount, filled, itemName, readSlot, text, visitName } from './words.js';
 
 const SHAPES = {
   tick: 'M9.2 19.4 2.3 12.5l2.9-2.9 4 4L18.8 4l2.9 2.9z',
@@ -106,22 +107,43 @@ export const sumLine = (label, minorUnits) =>
   html`<li class="sum"><span>${label}</span><span class="number">${amount(minorUnits)}</span></li>`;
 
 /**
- * Lines by slot, and then the goods.
- * @template {{ slot?: string }} Line
+ * Lines by slot, then the goods, then the fees.
+ * @template {Item} Line
  * @param {Line[]} lines
  */
 export function bySlot(lines) {
-  const slots = [...new Set(lines.map(({ slot }) => slot))].sort((a, b) => Number(!a) - Number(!b));
-  return slots.map((slot) => ({ slot, lines: lines.filter((line) => line.slot === slot) }));
+  const slots = [...new Set(lines.flatMap(({ slot }) => slot ?? []))];
+  return [
+    ...slots.map((slot) => ({ title: visitName(slot), lines: lines.filter((line) => line.slot === slot) })),
+    { title: text('goods'), lines: lines.filter(({ slot, fee }) => !slot && !fee) },
+    { title: text('fees'), lines: lines.filter(({ fee }) => fee) },
+  ].filter((group) => group.lines.length > 0);
 }
+
+/**
+ * A sentence for each of the terms that these items were sold with.
+ * @param {Sold} sold
+ * @param {Item[]} items
+ * @param {('refund' | 'change')[]} keys
+ */
+export const termsOf = (sold, items, keys = ['refund', 'change']) =>
+  (sold.terms ?? sold.legs?.flatMap(({ terms = [] }) => terms) ?? [])
+    .filter(({ product }) => items.some(({ slot }) => slot?.startsWith(`${product}@`)))
+    .flatMap((terms) =>
+      keys
+        .filter((key) => terms[key])
+        .map((key) =>
+          filled(`${key}Terms`, { name: readSlot(terms.product).name, terms: termsInWords(terms[key], amount) }),
+        ),
+    );
 
 /**
  * @param {Item[]} items
  */
 export const itemLists = (items) =>
   bySlot(items).map(
-    ({ slot, lines }) => html`
-      <h3>${slot ? visitName(slot) : text('goods')}</h3>
+    ({ title, lines }) => html`
+      <h3>${title}</h3>
       <ul>
         ${lines.map(
           (item) =>

@@ -5,11 +5,11 @@
 import { parseAmount } from '../office/money.js';
 import { formatNumber } from '../texts.js';
 import { html } from '../view.js';
-import { cartPeople } from './cart.js';
+import { cartTickets } from './cart.js';
 import { likelyTenders, piecesFor } from './cash.js';
 import { inCoins } from './drawer.js';
 import * as parts from './parts.js';
-import { dueOf, itemsOf } from './purchase.js';
+import { billOf, dueOf } from './purchase.js';
 import { applyCode, confirmSale, continueWith, removeCode, startSplit, stepBack } from './sale.js';
 import { payButtons } from './sell-screen.js';
 import { save, state, update } from './state.js';
@@ -31,7 +31,8 @@ function heldPanel(sale) {
   const label = sale.isSplitting ? 'toPay' : (sale.method ?? 'toPay');
   return html`<section class="sale" aria-label=${text('thisSale')}>
     <div class="lines" tabindex="0">
-      ${parts.itemLists(itemsOf(sale))}
+      ${parts.itemLists(billOf(sale))}
+      ${parts.termsOf(sale, billOf(sale)).map((terms) => html`<p class="faint">${terms}</p>`)}
       ${sale.discount && html`<p>${parts.discountNote(sale)}</p>`}
       <ul>
         ${sale.gift_cards?.map((card) => sumLine(filled('giftCardEnding', { last4: card.last4 }), -card.amount.amount))}
@@ -48,7 +49,7 @@ function heldPanel(sale) {
 
 /** @param {'paid' | 'approved'} word */
 const confirmLabel = (word) =>
-  html`<span>${text(word)} ${cartPeople() > 0 ? filled('printTickets', { n: cartPeople() }) : text('printReceipt')}</span>`;
+  html`<span>${text(word)} ${cartTickets() > 0 ? filled('printTickets', { n: cartTickets() }) : text('printReceipt')}</span>`;
 
 /** @param {Purchase} sale */
 const heldUntil = ({ expires_at: end }) =>

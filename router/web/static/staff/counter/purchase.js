@@ -22,6 +22,25 @@ export const itemsOf = ({ lines, legs, goods = [], status }) =>
 /** @param {Sold} sold */
 export const remainingOf = (sold) => itemsOf(sold).filter(({ cancelled }) => !cancelled);
 
+/** @param {Sold} sold */
+export const feesOf = ({ fees = [] }) => fees.filter(({ cancelled }) => !cancelled);
+
+/**
+ * What the visitor pays for, after any refunds. Fees have no numbers, and go back with their tickets.
+ * @param {Sold} sold
+ */
+export const billOf = (sold) => [...remainingOf(sold), ...feesOf(sold)];
+
+/**
+ * Whether a product of the sale asks for names or answers.
+ * @param {Sold} sold
+ */
+export const hasQuestions = (sold) =>
+  state.products.some(
+    ({ id, names, questions }) =>
+      (names || questions) && remainingOf(sold).some(({ slot }) => slot?.startsWith(`${id}@`)),
+  );
+
 /** @param {{ total: import('../types.js').Money }[]} items */
 export const sumOf = (items) => items.reduce((sum, { total }) => sum + total.amount, 0);
 
@@ -37,11 +56,7 @@ export const dueOf = ({ due, total }) => (due ?? total).amount;
  */
 export function paidAtCounter(purchase) {
   const { method, cardPart, counter_payment: payment } = purchase;
-  const paid = payment
-    ? payment.amount.amount - (payment.returned?.amount ?? 0)
-    : method
-      ? sumOf(remainingOf(purchase))
-      : 0;
+  const paid = payment ? payment.amount.amount - (payment.returned?.amount ?? 0) : method ? sumOf(billOf(purchase)) : 0;
   const card =
     (payment?.method ?? method) === 'card' ? paid : Math.min(paid, payment?.card_amount?.amount ?? cardPart ?? 0);
   return { cash: paid - card, card };

@@ -1,17 +1,17 @@
 /**
  * Prints on 80 mm paper: receipts with tickets and gift cards, and the parts that other papers share. The paper is an
  * element that only the print stylesheet shows.
- * @import { Item, Purchase, TaxDocument, Ticket } from './types.js'
+ * @import { Item, Pass, Purchase, TaxDocument, Ticket } from './types.js'
  */
 import { hasStatus } from '../api.js';
 import { formatNumber, locale } from '../texts.js';
 import { html, isolated } from '../view.js';
 import { inCoins } from './drawer.js';
-import { bySlot, discountNote, documentName } from './parts.js';
-import { documentsOf, paidAtCounter, remainingOf, sumOf } from './purchase.js';
-import { getText, load, lookUp } from './server.js';
+import { bySlot, discountNote, documentName, termsOf } from './parts.js';
+import { billOf, documentsOf, hasQuestions, paidAtCounter, pathOf, sumOf } from './purchase.js';
+import { get, getText, load, lookUp } from './server.js';
 import { state, update } from './state.js';
-import { amount, filled, fullDate, itemName, readSlot, text, venueTime, visitName } from './words.js';
+import { amount, filled, fullDate, itemName, readSlot, text, venueTime } from './words.js';
 
 /** Tickets whose codes are requested at the same time. */
 const PARALLEL = 6;
@@ -123,8 +123,8 @@ export function bill(items, documents, sign) {
   const tax = items.reduce((sum, item) => sum + item.tax.amount, 0);
   return html`
     ${bySlot(items).map(
-      ({ slot, lines }) => html`
-        <tr><td colspan="2"><b>${slot ? visitName(slot) : text('goods')}</b></td></tr>
+      ({ title, lines }) => html`
+        <tr><td colspan="2"><b>${title}</b></td></tr>
         ${lines.map((item) => row(html`${formatNumber(item.quantity)} ${isolated(itemName(item))}`, sign * item.total.amount))}`,
     )}
     ${row(state.venue.currency, sign * sumOf(items), 'sum')}
@@ -147,8 +147,36 @@ export function foot({ reference }, documents) {
     ${[seller?.tax_note, seller?.footer].map((line) => line && html`<p class="address">${isolated(line.trim())}</p>`)}`;
 }
 
+/** @param {string} slot */
+function visitLines(slot) {
+  const { name, start, isAllDay } = readSlot(slot);
+  return html`<p><b>${isolated(name)}</b></p>
+    <p>${fullDate(start, { dateStyle: 'medium' })}</p>
+    ${!isAllDay && html`<p><b>${venueTime(start)}</b></p>`}`;
+}
+
+/** @param {Pass} pass */
+function passLines({ days, entries, use_by: useBy, last_day: last }) {
+  const day = new Date(last ?? useBy).toLocaleDateString(locale, { dateStyle: 'medium', timeZone: 'UTC' });
+  return html`<p>${filled(last ? 'validThrough' : 'firstEntryBy', { day })}</p>
+    ${!last && html`<p>${filled('passDays', { n: days })}</p>`}
+    <p>${text(entries === 'once_per_day' ? 'oncePerDay' : 'oncePerMuseum')}</p>`;
+}
+
+/**
+ * The name on each ticket. Tickets are valid without them, so only a lost connection stops the printing.
+ * @param {Purchase} purchase
+ * @returns {Promise<{ names?: Record<string, string> }>}
+ */
+const namesOf = async (purchase) =>
+  hasQuestions(purchase)
+    ? get(`${pathOf(purchase)}/answers`).catch((error) => (hasStatus(error, 0) ? Promise.reject(error) : {}))
+    : {};
+
 /** @param {Purchase} purchase */
-async function ticketParts({ tickets = [] }) {
+async function ticketParts(purchase) {
+  const { tickets = [] } = purchase;
+  const { names = {} } = await namesOf(purchase);
   const valid = tickets.filter(({ status }) => status !== 'void');
   /** @type {unknown[]} */
   const codes = [];
@@ -156,15 +184,14 @@ async function ticketParts({ tickets = [] }) {
     codes.push(...(await Promise.all(valid.slice(codes.length, codes.length + PARALLEL).map(ticketCode))));
   }
   return valid.map((ticket, index) => {
-    const { name, start, isAllDay } = readSlot(ticket.slot);
+    const { id, slot, pass } = ticket;
     return html`<section class="ticket">
       ${codes[index]}
       <div>
-        <h2>${isolated(itemName(ticket))}</h2>
+        <h2>${isolated(itemName(pass ?? ticket))}</h2>
         <p>${filled('ticketOf', { n: index + 1, of: valid.length })}</p>
-        <p>${isolated(name)}</p>
-        <p>${fullDate(start, { dateStyle: 'medium' })}</p>
-        ${!isAllDay && html`<p><b>${venueTime(start)}</b></p>`}
+        ${slot && visitLines(slot)}${pass && passLines(pass)}
+        ${names[id] && html`<p>${isolated(names[id])}</p>`}
       </div>
     </section>`;
   });
@@ -199,7 +226,7 @@ export const printSale = (purchase, { isCopy, onPrint }) =>
   printPaper(async () => {
     const [tickets, documents] = await Promise.all([ticketParts(purchase), documentsOf(purchase)]);
     const { tendered, gift_cards: cards = [] } = purchase;
-    const items = remainingOf(purchase);
+    const items = billOf(purchase);
     const { cash, card: byCard } = paidAtCounter(purchase);
     const change = Math.max(0, (tendered ?? 0) - inCoins(cash));
     return html`
@@ -213,5 +240,6 @@ export const printSale = (purchase, { isCopy, onPrint }) =>
         </tbody>
       </table>
       ${purchase.discount && html`<p>${discountNote(purchase)}</p>`} ${foot(purchase, documents)}
+      ${termsOf(purchase, items).map((terms) => html`<p>${terms}</p>`)}
       ${tickets} ${await Promise.all(items.map(giftCardPart))}`;
   }, onPrint);

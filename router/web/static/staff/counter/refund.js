@@ -1,17 +1,27 @@
 /**
  * Undo of the last sale, and the refund of any lines of a booking or an order. The cashier pays out only after the
  * server has cancelled the lines, and the amount stays on the screen until the cashier has.
- * @import { Purchase, Refund, Sold } from './types.js'
+ * @import { Item, Purchase, Refund, Sold } from './types.js'
  */
 import { html } from '../view.js';
 import { refreshSlots } from './catalogue.js';
 import { inCoins, openDrawer, paymentBy } from './drawer.js';
-import { bigAmount, decision, handOver, heading, icon, itemLists, totalLine } from './parts.js';
-import { balanceOf, documentsOf, itemsOf, paidAtCounter, pathOf, reload, remainingOf, sumOf } from './purchase.js';
+import { bigAmount, decision, handOver, heading, icon, itemLists, termsOf, totalLine } from './parts.js';
+import {
+  balanceOf,
+  documentsOf,
+  feesOf,
+  itemsOf,
+  paidAtCounter,
+  pathOf,
+  reload,
+  remainingOf,
+  sumOf,
+} from './purchase.js';
 import { bill, foot, head, printPaper, roundingRow, row } from './receipt.js';
 import { begin, explain, finish, handlers, isFromEarlierSession, now, showFailure, using } from './server.js';
 import { save, saved, show, state, update } from './state.js';
-import { amount, filled, text, venueTime } from './words.js';
+import { amount, filled, money, text, venueTime } from './words.js';
 
 /** @param {{ purchase: Purchase, lines?: number[], isUndo?: boolean }} refund Without `lines`, all that remain. */
 export function startRefund({ purchase, lines = remainingOf(purchase).map(({ line }) => line), isUndo }) {
@@ -20,8 +30,41 @@ export function startRefund({ purchase, lines = remainingOf(purchase).map(({ lin
   save({ refund: { purchase, lines, isUndo } });
 }
 
-/** @param {Refund} refund */
-const refundedItems = ({ purchase, lines }) => itemsOf(purchase).filter(({ line }) => lines.includes(line));
+/** @param {Sold} sold */
+const bookingFees = (sold) => feesOf(sold).filter(({ fee }) => !fee?.startsWith('terms:'));
+
+/**
+ * Only the server knows which fees belong to a part of the tickets, so those are added after the refund.
+ * @param {Refund} refund
+ * @returns {Item[]}
+ */
+function refundedItems({ purchase, lines, items }) {
+  const isWhole = itemsOf(purchase).every(({ slot, line }) => !slot || lines.includes(line));
+  return (
+    items ?? [
+      ...itemsOf(purchase).filter(({ line }) => lines.includes(line)),
+      ...(isWhole ? bookingFees(purchase) : []),
+    ]
+  );
+}
+
+/**
+ * The lines and fees that a refund has returned. A manager may have refunded a part of a line since it was read.
+ * @param {Refund} refund
+ * @param {Sold} after
+ */
+function returnedItems({ purchase, lines }, after) {
+  const keyOf = (/** @type {Item} */ { fee, venue, total, quantity }) => [fee, venue, total.amount / quantity].join();
+  const left = feesOf(after);
+  const fees = feesOf(purchase).flatMap((fee) => {
+    const index = left.findIndex((other) => keyOf(other) === keyOf(fee));
+    if (index < 0) return fee;
+    const [kept] = left.splice(index, 1);
+    const [total, tax] = [fee.total.amount - kept.total.amount, fee.tax.amount - kept.tax.amount].map(money);
+    return total.amount === 0 ? [] : { ...fee, quantity: fee.quantity - kept.quantity, total, tax };
+  });
+  return [...itemsOf(after.legs ? purchase : after).filter(({ line }) => lines.includes(line)), ...fees];
+}
 
 /** @param {Purchase} purchase */
 const isSplit = ({ cardPart, counter_payment: payment }) => Boolean(cardPart || payment?.card_amount);
@@ -32,15 +75,18 @@ const isSplit = ({ cardPart, counter_payment: payment }) => Boolean(cardPart || 
  * @param {Refund} refund
  */
 async function sendRefund(refund) {
-  const { purchase, lines } = refund;
-  const method = sumOf(refundedItems(refund)) > 0 ? purchase.method : undefined;
+  const { lines } = refund;
+  const hasFees = bookingFees(refund.purchase).length > 0;
+  // The returned fees are the difference to this state, so it must be recent.
+  const purchase = hasFees ? await reload(refund.purchase) : refund.purchase;
+  const method = hasFees || sumOf(refundedItems(refund)) > 0 ? purchase.method : undefined;
   if (method === 'cash' && !openDrawer()) return update({ problem: text('openDrawerFirst') });
   const mayStayOwed = !purchase.method || isSplit(purchase);
   const balance = mayStayOwed && !purchase.legs ? await balanceOf(purchase) : undefined;
   if (saved.refund !== refund) return;
   const payment = method && balance === undefined && !isSplit(purchase) ? paymentBy(method) : undefined;
   // The lines are always named: if another counter has refunded one meanwhile, the request is refused.
-  begin('refund', `${pathOf(purchase)}/cancel`, { lines, payment }, { refund: { ...refund, balance } });
+  begin('refund', `${pathOf(purchase)}/cancel`, { lines, payment }, { refund: { ...refund, purchase, balance } });
 }
 
 /**
@@ -74,7 +120,8 @@ async function returnedBy(refund, after) {
 
 /** @param {Sold} after */
 async function complete(after) {
-  const { refund, last } = saved;
+  const { last } = saved;
+  const refund = saved.refund && { ...saved.refund, items: returnedItems(saved.refund, after) };
   finish({
     refund: refund && { ...refund, returned: await returnedBy(refund, after) },
     last: last?.id === after.id ? undefined : last,
@@ -90,7 +137,10 @@ handlers.refund = {
       const current = await reload(refund.purchase);
       if (!remainingOf(current).some(({ line }) => refund.lines.includes(line))) return complete(current);
     }
-    state.problem = problem.code === 'slot_in_past' ? text('tooLate') : explain(problem);
+    // The other reason for this code is a drawer that is short of cash.
+    const breaksRule = problem.code === 'quantity_out_of_range' && !/drawer/.test(problem.detail);
+    state.problem =
+      problem.code === 'slot_in_past' ? text('tooLate') : breaksRule ? text('restNotAllowed') : explain(problem);
     finish();
   },
 };
@@ -108,6 +158,8 @@ function questionScreen(refund) {
   const items = refundedItems(refund);
   const soldAt = Date.parse(purchase.confirmed_at ?? purchase.created_at);
   const hasTickets = items.some(({ slot }) => slot);
+  const hasPasses = purchase.tickets?.some(({ pass }) => pass && items.some(({ good }) => good === pass.good));
+  const hasMoreFees = hasTickets && bookingFees(purchase).length > 0 && !items.some(({ fee }) => fee);
   const starts = items.flatMap(({ slot }) => (slot ? Date.parse(slot.split('@')[1]) : []));
   const until = Math.max(soldAt + state.venue.void_minutes * 60_000, Math.min(...starts));
   const keep = () => {
@@ -123,9 +175,11 @@ function questionScreen(refund) {
       ${heading(title)}
       <div class="result">${bigAmount(sumOf(items))}</div>
       <ul class="steps">
+        ${!isUndo && termsOf(purchase, items, ['refund']).map((terms) => html`<li>${icon('warning')}<span><b>${terms}</b> ${text('staffNotBound')}</span></li>`)}
+        ${hasMoreFees && html`<li>${icon('diamond')}<span>${text('feesGoBack')}</span></li>`}
         <li>${icon('tick')}<span>${text('payOutAfter')}</span></li>
         ${isSplit(purchase) && html`<li>${icon('warning')}<span>${text('sameDrawer')}</span></li>`}
-        ${hasTickets && html`<li>${icon('stop')}<span>${text('takeTickets')}</span></li>`}
+        ${(hasTickets || hasPasses) && html`<li>${icon('stop')}<span>${text('takeTickets')}</span></li>`}
         ${hasTickets && html`<li>${icon('diamond')}<span>${filled('possibleUntil', { time: venueTime(until, 'both') })}</span></li>`}
       </ul>
       ${decision(text('keepSale'), keep, label, () => sendRefund(refund).catch(showFailure))}

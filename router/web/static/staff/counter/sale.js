@@ -1,15 +1,27 @@
 /**
- * The steps of a sale: hold, codes, confirm, print. The places are held before the cashier takes money.
+ * The steps of a sale: hold, names, codes, confirm, print. The places are held before the cashier takes money.
  * @import { Method, Purchase, Sold } from './types.js'
  * @import { Problem } from '../types.js'
  */
 import { ApiError, hasStatus } from '../api.js';
 import { cartRequest, cartTotal } from './cart.js';
-import { loadCatalogue, refreshSlots } from './catalogue.js';
+import { firstTab, loadCatalogue, refreshSlots } from './catalogue.js';
 import { inCoins, loadDrawers, openDrawer, paymentBy } from './drawer.js';
-import { balanceOf, dueOf, isSold, paidAtCounter, pathOf, reload } from './purchase.js';
+import { balanceOf, dueOf, hasQuestions, isSold, paidAtCounter, pathOf, reload } from './purchase.js';
 import { printSale } from './receipt.js';
-import { begin, explain, finish, finishRefused, handlers, now, release, send, showFailure, using } from './server.js';
+import {
+  begin,
+  explain,
+  finish,
+  finishRefused,
+  handlers,
+  modules,
+  now,
+  release,
+  send,
+  showFailure,
+  using,
+} from './server.js';
 import { emptyCart, save, saved, show, state, update, venueId } from './state.js';
 import { money, text } from './words.js';
 
@@ -34,6 +46,8 @@ export function startPayment(way) {
   if (sale)
     return due === 0 ? confirmSale() : void save({ sale: { ...sale, method: way === 'code' ? undefined : way } });
   if (!cartRequest()) return update({ problem: text('chooseTime') });
+  const problem = modules.rules?.tooManyCompanions();
+  if (problem) return update({ problem });
   begin(`hold ${way}`, way === 'code' ? '/v1/orders' : '/v1/bookings', holdBody(due), { owed: undefined });
 }
 
@@ -53,6 +67,23 @@ function confirmation(sale) {
  */
 export function confirmSale(tendered) {
   if (saved.sale) begin(...confirmation({ ...saved.sale, tendered }));
+}
+
+/** Loads the forms of the sale, if it waits for names and answers. */
+export function askForAnswers() {
+  const { sale } = saved;
+  if (sale?.answers === 'asking') void using('answers-screen', ({ loadAnswers }) => loadAnswers(sale));
+}
+
+/**
+ * Continues after the names and answers, unless the cashier has left that screen meanwhile.
+ * @param {Purchase} sale
+ * @param {boolean} isStored
+ */
+export function leaveAnswers(sale, isStored) {
+  if (saved.sale !== sale) return;
+  continueWith({ answers: isStored ? 'stored' : undefined });
+  if (sale.method && dueOf(sale) === 0) confirmSale();
 }
 
 /** Whether the cluster is known to take a payment in two parts. */
@@ -138,7 +169,10 @@ function fail(problem) {
 for (const method of /** @type {const} */ (['cash', 'card', 'code'])) {
   handlers[`hold ${method}`] = {
     done(/** @type {Sold} */ held) {
-      if (method === 'code') finish({ sale: held });
+      if (hasQuestions(held)) {
+        finish({ sale: { ...held, method: method === 'code' ? undefined : method, answers: 'asking' } });
+        askForAnswers();
+      } else if (method === 'code') finish({ sale: held });
       else if (dueOf(held) === 0) send(...confirmation(held));
       else finish({ sale: { ...held, method } });
     },
@@ -173,7 +207,7 @@ function complete(sold) {
     ? { method, amount: recorded(dueOf(sale) - cardPart) - recorded(paidAtCounter(last)[method]) }
     : undefined;
   if (owed) state.problem = text('cardTakenOff');
-  Object.assign(state, { typed: {}, tab: state.products[0]?.id ?? '' });
+  Object.assign(state, { typed: {}, answers: undefined, tab: firstTab() });
   finish({ sale: undefined, cart: emptyCart(), last, owed });
   printLast();
   void refreshSlots();
@@ -222,9 +256,13 @@ handlers.confirm = {
 };
 
 handlers['hold again'] = {
-  done(/** @type {Sold} */ held) {
+  async done(/** @type {Sold} */ held) {
     const { sale } = saved;
-    if (sale && dueOf(held) === dueOf(sale)) return send(...confirmation({ ...sale, ...held }));
+    if (sale && dueOf(held) === dueOf(sale)) {
+      if (sale.answers && !(await modules['answers-screen'].storeAnswers(held).catch(() => false)))
+        state.problem = text('answersLost');
+      return send(...confirmation({ ...sale, ...held }));
+    }
     void release(pathOf(held));
     return fail({ code: 'price_changed', detail: '' });
   },

@@ -1,27 +1,40 @@
 /**
- * The screen that fills the cart, and those that it opens: more times, an amount, a membership card.
- * @import { CartLine, Good, Slot, Unit } from './types.js'
+ * The screen that fills the cart.
+ * @import { CartLine, Good, Product, Slot, Unit } from './types.js'
  */
-import { asciiDigits, parseAmount } from '../office/money.js';
+import { asciiDigits } from '../office/money.js';
 import { formatNumber } from '../texts.js';
 import { html, isolated } from '../view.js';
-import { add, cartPeople, cartTotal, chooseSlot, goodOf, keyOf, lineName, priceOf, setQuantity } from './cart.js';
-import { isOnSale, loadDay, slotOf, slotsOf } from './catalogue.js';
+import {
+  add,
+  cartFees,
+  cartPeople,
+  cartTotal,
+  chooseSlot,
+  goodOf,
+  keyOf,
+  lineName,
+  priceOf,
+  setQuantity,
+  unitOf,
+} from './cart.js';
+import { isForCounter, isOnSale, offered, productOf, slotOf, slotsOf } from './catalogue.js';
 import { inCoins } from './drawer.js';
-import { amountHint, dayField, decision, field, heading, submitting, summary, totalLine, type } from './parts.js';
+import { heading, sumLine, summary, totalLine, type } from './parts.js';
 import { paidAtCounter, remainingOf, reload } from './purchase.js';
 import { printSale } from './receipt.js';
 import { canSell, startPayment } from './sale.js';
-import { now, showFailure, using } from './server.js';
+import { modules, now, showFailure, using } from './server.js';
 import { emptyCart, save, saved, show, state, update } from './state.js';
 import { amount, dayOf, filled, labelFor, readSlot, text, unitName, venueTime, visitName } from './words.js';
 
 const SHOWN_SLOTS = 5;
 
-const backToSelling = () => show('sell');
+/** @type {(...target: Parameters<typeof show>) => unknown} */
+const ask = (...target) => using('choice-screens', () => show(...target));
 
 /** @param {Slot} slot */
-function slotLabel(slot) {
+export function slotLabel(slot) {
   const { start, isAllDay } = readSlot(slot.id);
   const isToday = dayOf(start) === dayOf(now());
   const time = venueTime(start, isAllDay ? 'day' : isToday || state.screen === 'times' ? 'time' : 'both');
@@ -35,7 +48,7 @@ function slotPicks() {
   const chosen = slotOf(state.tab);
   const next = slotsOf(state.tab).slice(0, SHOWN_SLOTS);
   const slots = !chosen || next.some(({ id }) => id === chosen.id) ? next : [...next.slice(0, SHOWN_SLOTS - 1), chosen];
-  const openTimes = () => show('times', { typed: { day: chosen?.day ?? dayOf(now()) } });
+  const openTimes = () => ask('times', { typed: { day: chosen?.day ?? dayOf(now()) } });
   return html`<fieldset class="picks slots">
     <legend class="hidden">${text('time')}</legend>
     ${slots.length === 0 && html`<p>${text('noMoreTimes')}</p>`}
@@ -50,45 +63,89 @@ function slotPicks() {
   </fieldset>`;
 }
 
-/** @param {Unit} unit */
-function unitHint({ min_age: from, max_age: to, id_required: needsId, requires, pax }) {
+/**
+ * @param {Unit} unit
+ * @param {Product} product
+ */
+function unitHint(
+  { min_age: from, max_age: to, id_required: needsId, requires, pax, max_pax: most, max_per: ratios },
+  { units },
+) {
   if (requires || needsId) return text('seeCard');
+  if (ratios)
+    return filled('onlyWith', {
+      name: units
+        .filter(({ id }) => ratios[id])
+        .map(unitName)
+        .join(' / '),
+    });
+  if (most && most > pax) return filled('peopleRange', { from: pax, to: most });
   if (pax > 1) return filled('people', { n: pax });
   if (from && to) return filled('ageRange', { from, to });
   return to ? filled('ageUpTo', { to }) : from ? filled('ageFrom', { from }) : undefined;
 }
 
+/** @param {CartLine} line */
+const needsAmount = (line) =>
+  line.amount === undefined && (line.good ? !goodOf(line)?.price : unitOf(line)?.suggested_price);
+
+/**
+ * The screen that asks for the next thing that a line lacks.
+ * @param {CartLine} line
+ */
+function missingIn(line) {
+  const { requires, pax = 0, max_pax: most = 0 } = unitOf(line) ?? {};
+  if (requires && !line.claim) return 'claim';
+  if (most > pax && !line.pax) return 'persons';
+  return needsAmount(line) ? 'amount' : undefined;
+}
+
+/** @param {CartLine} line */
+export function addOrAsk(line) {
+  const screen = missingIn(line);
+  if (screen) return void ask(screen, { adding: line });
+  add(line);
+  show('sell');
+}
+
 /**
  * @param {CartLine} line
- * @param {{ name: string, hint?: unknown, asks?: 'amount' | 'claim' }} looks
+ * @param {{ name: string, hint?: unknown, isOff?: boolean }} looks
  */
-function tile(line, { name, hint, asks }) {
+function tile(line, { name, hint, isOff }) {
   const same = saved.cart.lines.filter(
-    (other) => keyOf({ ...other, claim: undefined, amount: undefined }) === keyOf(line),
+    (other) => keyOf({ ...other, claim: undefined, amount: undefined, pax: undefined }) === keyOf(line),
   );
   const count = same.reduce((sum, { quantity }) => sum + quantity, 0);
   const price = priceOf(line);
-  const onClick = () => (asks ? show(asks, { adding: line }) : add(line));
-  return html`<button key=${keyOf(line)} class="unit" data-count=${count || undefined} data-repeats=${!asks || undefined} onClick=${onClick}>
+  return html`<button key=${keyOf(line)} class="unit" data-count=${count || undefined} data-repeats=${!missingIn(line) || undefined} disabled=${isOff} onClick=${() => addOrAsk(line)}>
     <b>${isolated(name)}</b> <small>${hint}</small>
-    ${' '}<span>${asks === 'amount' ? text('anyAmount') : price ? amount(price) : text('free')}</span>
+    ${' '}<span>${needsAmount(line) ? text('anyAmount') : price ? amount(price) : text('free')}</span>
     ${' '}${count > 0 && html`<i>${formatNumber(count)}</i>`}
   </button>`;
 }
 
+/** @param {Good} good */
+function goodTile({ id, name, left, on_sale: isSold = true, id_required: needsId }) {
+  const hint = !isSold
+    ? text('notThisDay')
+    : left === undefined
+      ? needsId && text('seeCard')
+      : filled('left', { n: left });
+  return tile({ good: id, quantity: 1 }, { name, hint, isOff: !isSold || left === 0 });
+}
+
 function tiles() {
-  const product = state.products.find(({ id }) => id === state.tab);
-  if (!product) {
-    return state.goods.map(({ id, name, price }) =>
-      tile({ good: id, quantity: 1 }, { name, asks: price ? undefined : 'amount' }),
+  const product = productOf(state.tab);
+  if (!product) return (modules.rules?.goodsOfDay() ?? state.goods).map(goodTile);
+  return product.units
+    .filter(isForCounter)
+    .map((unit) =>
+      tile(
+        { product: product.id, unit: unit.id, quantity: 1 },
+        { name: unitName(unit), hint: unitHint(unit, product) },
+      ),
     );
-  }
-  return product.units.map((unit) =>
-    tile(
-      { product: product.id, unit: unit.id, quantity: 1 },
-      { name: unitName(unit), hint: unitHint(unit), asks: unit.requires ? 'claim' : undefined },
-    ),
-  );
 }
 
 /** @param {CartLine} line */
@@ -131,13 +188,14 @@ export function payButtons(due) {
 }
 
 /** @param {boolean} canPay */
-function cartPanel(canPay) {
+export function cartPanel(canPay) {
   const { lines } = saved.cart;
   const products = [...new Set(lines.map(({ product }) => product))].sort((a, b) => Number(!a) - Number(!b));
   const titleOf = (/** @type {string | undefined} */ product) => {
     const slot = product && slotOf(product);
     return slot ? visitName(slot.id) : text(product ? 'chooseTime' : 'goods');
   };
+  const fees = cartFees().map(({ name, total }) => sumLine(isolated(name), total));
   const clear = () => {
     show('sell');
     save({ cart: emptyCart() });
@@ -153,6 +211,7 @@ function cartPanel(canPay) {
         (product) => html`<h3>${titleOf(product)}</h3>
           <ul>${lines.filter((line) => line.product === product).map(cartLine)}</ul>`,
       )}
+      ${fees.length > 0 && html`<ul>${fees}</ul>`}
     </div>
     ${canPay && lines.length > 0 && extras}
     <div class="checkout">
@@ -184,7 +243,7 @@ function lastSale() {
 }
 
 export function sellScreen() {
-  const tabs = [...state.products, ...(state.goods.length > 0 ? [{ id: '', name: text('goods') }] : [])];
+  const tabs = [...offered(), ...(state.goods.length > 0 ? [{ id: '', name: text('goods') }] : [])];
   return html`
     <div class="work">
       ${heading(text('sell'), 'hidden')}
@@ -198,68 +257,8 @@ export function sellScreen() {
             </label>`,
         )}
       </fieldset>
-      ${state.tab && slotPicks()}
+      ${state.tab && [slotPicks(), modules.rules?.placesNote()]}
       <div class="units" role="group" aria-label=${text('addToSale')}>${tiles()}</div>
     </div>
     ${cartPanel(true)} ${lastSale()}`;
 }
-
-export function timesScreen() {
-  const day = state.typed.day ?? '';
-  const slots = slotsOf(state.tab, [day]);
-  const pick = (/** @type {(typeof slots)[number]} */ slot) => {
-    chooseSlot(slot);
-    backToSelling();
-  };
-  return html`
-    <div class="work">
-      ${heading(text('chooseTime'))}
-      <div class="row">${dayField(text('day'), (typed) => loadDay(typed).catch(showFailure))}</div>
-      ${state.days[day] && slots.length === 0 && html`<p role="status">${text('noTimes')}</p>`}
-      <div class="times">
-        ${slots.map((slot) => html`<button key=${slot.id} disabled=${!isOnSale(slot)} onClick=${() => pick(slot)}>${slotLabel(slot)}</button>`)}
-      </div>
-      ${decision(text('back'), backToSelling)}
-    </div>
-    ${cartPanel(false)}`;
-}
-
-/** A donation or a gift card, whose buyer names the amount. */
-export function amountScreen() {
-  const line = state.adding ?? { quantity: 1 };
-  /** @type {Partial<Good>} */
-  const { min_amount: min, max_amount: max, suggested = [] } = goodOf(line) ?? {};
-  const take = (/** @type {number | undefined} */ value) => {
-    if (!value) return update({ problem: amountHint() });
-    if (min && value < min.amount) return update({ problem: filled('atLeast', { amount: amount(min.amount) }) });
-    if (max && value > max.amount) return update({ problem: filled('atMost', { amount: amount(max.amount) }) });
-    add({ ...line, amount: value });
-    backToSelling();
-  };
-  return html`
-    <form class="work" onSubmit=${submitting(() => take(parseAmount(state.typed.amount ?? '', state.venue.currency)))}>
-      ${heading(isolated(lineName(line)))}
-      <div class="notes">
-        ${suggested.map((offer) => html`<button type="button" onClick=${() => take(offer.amount)}>${amount(offer.amount)}</button>`)}
-        ${field('amount', text(suggested.length > 0 ? 'otherAmount' : 'amount'), { inputmode: 'decimal' })}
-      </div>
-      ${decision(text('back'), backToSelling, text('addToSale'))}
-    </form>
-    ${cartPanel(false)}`;
-}
-
-/** @param {string} claim */
-export function takeClaim(claim) {
-  if (!state.adding || !claim.trim()) return;
-  add({ ...state.adding, claim: claim.trim() });
-  backToSelling();
-}
-
-/** A unit that needs the signed code of a membership. */
-export const claimScreen = () => html`
-  <form class="work" onSubmit=${submitting(() => takeClaim(state.typed.claim ?? ''))}>
-    ${heading(isolated(lineName(state.adding ?? { quantity: 1 })))}
-    ${field('claim', text('scanClaim'), { required: true })}
-    ${decision(text('back'), backToSelling, text('addToSale'))}
-  </form>
-  ${cartPanel(false)}`;

@@ -6,7 +6,7 @@
  */
 import { ApiError, hasStatus, request } from '../api.js';
 import { save, saved, state, update } from './state.js';
-import { filled, text } from './words.js';
+import { filled, itemName, text } from './words.js';
 
 const READ_MS = 8_000;
 const SLOW_MS = 1_500;
@@ -55,6 +55,12 @@ export const get = (path) => call('GET', path, { timeoutMs: READ_MS });
  * @type {<T>(path: string, body: object) => Promise<T>}
  */
 export const lookUp = (path, body) => call('POST', path, { body, timeoutMs: READ_MS });
+
+/**
+ * A write that moves no money and can be repeated, so it is not stored.
+ * @type {(path: string, body: object) => Promise<unknown>}
+ */
+export const put = (path, body) => call('PUT', path, { body });
 
 /**
  * A response that is not JSON. Throws on any failure.
@@ -197,6 +203,9 @@ const REFUSALS = {
   slot_closed: 'slotClosed',
   unknown_slot: 'slotClosed',
   not_on_sale: 'slotClosed',
+  wrong_channel: 'wrongChannel',
+  invalid_amount: 'wrongAmount',
+  contacts_unavailable: 'noAnswersHere',
   not_accompanied: 'notAccompanied',
   price_changed: 'priceChanged',
   hold_expired: 'holdExpired',
@@ -222,7 +231,10 @@ const REFUSALS = {
  * @param {Problem} problem
  */
 export function explain({ code, detail, errors }) {
-  const left = errors?.[0]?.left;
+  const { left, pointer = '' } = errors?.[0] ?? {};
+  const line = saved.cart.lines.filter(({ good }) => good)[Number(/^\/goods\/(\d+)/.exec(pointer)?.[1])];
+  if (line && code === 'sold_out') return filled('stockLeft', { name: itemName(line), n: left ?? 0 });
+  if (line && code === 'not_on_sale') return filled('goodNotOnSale', { name: itemName(line) });
   if (code === 'sold_out' && left) return filled('onlyLeft', { n: left });
   const key = code === 'quantity_out_of_range' && /drawer/.test(detail) ? 'drawerShort' : REFUSALS[code];
   return key ? text(key) : filled('refused', { detail: [detail, errors?.[0]?.detail].filter(Boolean).join(' · ') });
@@ -234,6 +246,6 @@ export function explain({ code, detail, errors }) {
  */
 export function showFailure(error) {
   if (!(error instanceof ApiError)) throw error;
-  const refusal = refusalOf(error);
+  const refusal = error.problem?.code === 'contacts_unavailable' ? error.problem : refusalOf(error);
   update({ problem: refusal ? explain(refusal) : text('noConnection') });
 }

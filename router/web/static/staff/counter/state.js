@@ -12,6 +12,7 @@ export const state = {
   products: [],
   goods: [],
   days: {},
+  quotes: {},
   tab: '',
   typed: {},
 };

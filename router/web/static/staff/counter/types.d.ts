@@ -1,4 +1,6 @@
 /** Types of the counter. Those named after the API have only the fields that the page reads. */
+import type { AnswerForm, Typed } from '../office/answers.js';
+import type { Terms } from '../office/terms.js';
 import type { Money, Problem, Session } from '../types.js';
 import type english from './texts/en.js';
 
@@ -7,10 +9,14 @@ export type Method = 'cash' | 'card';
 export type Move = 'put-in' | 'take-out';
 
 export interface Modules {
+  'answers-screen': typeof import('./answers-screen.js');
   'bookings-screen': typeof import('./bookings-screen.js');
+  'choice-screens': typeof import('./choice-screens.js');
   'drawer-screen': typeof import('./drawer-screen.js');
   debt: typeof import('./debt.js');
   refund: typeof import('./refund.js');
+  /** Loaded with a catalogue that needs it. */
+  rules?: typeof import('./rules.js');
 }
 
 export interface Venue {
@@ -43,6 +49,10 @@ export interface Unit {
   max_quantity?: number;
   id_required?: boolean;
   requires?: string;
+  channels?: string[];
+  max_pax?: number;
+  max_per?: Record<string, number>;
+  suggested_price?: Money;
 }
 
 export interface Product {
@@ -50,6 +60,13 @@ export interface Product {
   name: string;
   kind: string;
   units: Unit[];
+  channels?: string[];
+  release?: unknown[];
+  keep?: { counter?: number };
+  price_rules?: { min_quantity?: number }[];
+  fees?: { id: string; name: string; amount: Money; per: string; channels?: string[]; also_free?: boolean }[];
+  names?: string;
+  questions?: unknown[];
 }
 
 export interface Good {
@@ -60,6 +77,13 @@ export interface Good {
   min_amount?: Money;
   max_amount?: Money;
   suggested?: Money[];
+  stock?: number;
+  stock_per_day?: number;
+  dates?: string[];
+  id_required?: boolean;
+  /** This and `on_sale` are only in the goods of one day. */
+  left?: number;
+  on_sale?: boolean;
   max_quantity?: number;
 }
 
@@ -70,22 +94,38 @@ export interface Slot {
   ends_at: string;
   status: string;
   vacancies: number;
+  on_sale_at?: string;
   prices?: { unit: string; price: Money }[];
+}
+
+export interface Pass {
+  good: string;
+  name: string;
+  days: number;
+  entries: string;
+  use_by: string;
+  used: boolean;
+  first_day?: string;
+  last_day?: string;
 }
 
 export interface Ticket {
   id: string;
-  slot: string;
+  slot?: string;
+  pass?: Pass;
   unit: string;
   status: string;
 }
 
-/** A line or a good of a booking or an order. */
+/** A line, a good or a fee of a booking or an order. */
 export interface Item {
   line?: number;
   slot?: string;
   unit?: string;
   good?: string;
+  fee?: string;
+  venue?: string;
+  pax?: number;
   name?: string;
   quantity: number;
   total: Money;
@@ -104,7 +144,9 @@ export interface Sold {
   expires_at?: string;
   total: Money;
   lines?: Item[];
-  legs?: { venue: string; items?: Item[] }[];
+  legs?: { venue: string; items?: Item[]; terms?: Sold['terms'] }[];
+  fees?: Item[];
+  terms?: { product: string; refund?: Terms; change?: Terms }[];
   goods?: Item[];
   tickets?: Ticket[];
   due?: Money;
@@ -161,6 +203,8 @@ export interface Purchase extends Sold {
 export interface Sale extends Purchase {
   /** The cashier types the part for the card, or, once there is a `cardPart`, waits for the terminal. */
   isSplitting?: boolean;
+  /** Names and answers: the cashier is asking for them, or the server has them. */
+  answers?: 'asking' | 'stored';
   /** The cashier has taken the money. */
   isPaid?: boolean;
 }
@@ -170,7 +214,9 @@ export interface CartLine {
   unit?: string;
   claim?: string;
   good?: string;
-  /** The price of a good whose buyer names it. */
+  /** The persons on each ticket, if the buyer chooses their number. */
+  pax?: number;
+  /** The price of one, if the buyer names it. */
   amount?: number;
   quantity: number;
 }
@@ -218,6 +264,8 @@ export interface Refund {
   isUndo?: boolean;
   /** For a booking that may owe a part of the refund: its balance before. */
   balance?: number;
+  /** After the refund: the lines and fees that went back. */
+  items?: Item[];
   /** After the refund: the amounts by the way that they go back. */
   returned?: Record<Method | 'owed' | 'giftCard' | 'online', number>;
 }
@@ -240,16 +288,20 @@ export interface Saved {
 }
 
 export interface State {
-  screen: 'sell' | 'times' | 'amount' | 'claim' | 'bookings' | 'booking' | 'drawer';
+  screen: 'sell' | 'times' | 'amount' | 'claim' | 'persons' | 'bookings' | 'booking' | 'answers' | 'drawer';
   session?: Session;
   venue: Venue;
   products: Product[];
   goods: Good[];
   /** The slots of each day that was loaded. */
   days: Record<string, Slot[] | undefined>;
+  /** The responses that depend on the cart, by path: the prices of a group, and the goods of a day. */
+  quotes: Record<string, { slots?: Slot[]; goods?: Good[] } | undefined>;
+  /** The names and answers of the sale `id`, and the cart that it was held for. */
+  answers?: { id: string; forms: AnswerForm[]; typed: Typed; cart?: CartLine[] };
   /** The product whose units are offered; empty for the goods. */
   tab: string;
-  /** The line that waits for its amount or claim. */
+  /** The line that waits for its claim, persons or amount. */
   adding?: CartLine;
   /** The text of each field. */
   typed: Record<string, string | undefined>;

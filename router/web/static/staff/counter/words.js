@@ -74,10 +74,18 @@ export function unitName({ id, name, type }) {
   return name ?? (key ? text(key) : id);
 }
 
-/** @param {Pick<Item, 'slot' | 'unit' | 'good' | 'name'>} item */
-export function itemName({ slot, unit = '', good, name }) {
+/** @type {(name: string, pax?: number) => string} For example "Family (5 people)". */
+export const withPersons = (name, pax) =>
+  pax ? `${name} (${text('people', pax).replace('{n}', shared.formatNumber(pax))})` : name;
+
+/** @param {Partial<Item>} item */
+export function itemName({ slot, unit = '', good, fee, name, pax }) {
+  if (fee?.startsWith('terms:')) return text(fee === 'terms:refund' ? 'refundFee' : 'changeFee');
   const known = slot && readSlot(slot).product?.units.find(({ id }) => id === unit);
-  return known ? unitName(known) : (state.goods.find(({ id }) => id === good)?.name ?? name ?? unit);
+  const others = fee ? state.products.flatMap(({ fees = [] }) => fees) : state.goods;
+  return known
+    ? withPersons(unitName(known), pax)
+    : (others.find(({ id }) => id === (fee ?? good))?.name ?? name ?? unit);
 }
 
 /**

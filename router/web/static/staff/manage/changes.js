@@ -11,6 +11,9 @@ const isObject = (value) => typeof value === 'object' && value !== null && !Arra
 /** @param {unknown[]} values */
 const areListsWithIds = (...values) => values.every((list) => Array.isArray(list) && list.every((item) => item.id));
 
+/** These values can be a word, an object or a list, and make sense only as a whole. */
+const WHOLE = ['refund', 'change'];
+
 /** @param {Part[]} list */
 const byId = (list) => new Map(list.map((item) => [item.id, item]));
 
@@ -48,6 +51,7 @@ export const isSame = (one, other) => JSON.stringify(tidy(one)) === JSON.stringi
  */
 export function differences(before, after, path = []) {
   if (isSame(before, after)) return [];
+  if (path.length === 1 && WHOLE.includes(String(path[0]))) return [{ path, before, after }];
   const [old, fresh] = [before ?? [], after ?? []];
   if (Array.isArray(old) && Array.isArray(fresh) && [...old, ...fresh].every(isObject)) {
     /** @type {(list: Part[], item: Part) => Part | undefined} */

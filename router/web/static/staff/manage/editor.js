@@ -204,6 +204,20 @@ export class Editor {
   }
 
   /**
+   * A folded part of the form. Its title says whether one of its keys is set.
+   * @param {import('./types.js').TextKey} title
+   * @param {string[]} keys
+   * @param {unknown} content
+   */
+  section(title, keys, content, owner = this.form.values) {
+    const isUsed = keys.some((key) => tidy(owner[key]) !== undefined && owner[key].length !== 0);
+    return html`<details key=${title}>
+      <summary>${text(title)}${isUsed && html` <b class="in-use">${text('inUse')}</b>`}</summary>
+      <div class="group">${content}</div>
+    </details>`;
+  }
+
+  /**
    * Fields for the other languages of the shop, and for those that the part already has.
    * @param {Part} owner
    * @param {string[]} keys
@@ -212,7 +226,12 @@ export class Editor {
     const all = (owner.translations ??= {});
     const tags = [...new Set([...LANGUAGES, ...Object.keys(all)])].filter((tag) => tag !== museum.catalogue.language);
     const language = (/** @type {string} */ tag) => {
-      const labels = keys.map((key) => [key, { label: `${word('field', key)} (${languageName(tag)})` }]);
+      // The translation of a question needs its label.
+      const isNeeded = (/** @type {string} */ key) => key === 'label' && keys.some((other) => all[tag]?.[other]);
+      const labels = keys.map((key) => [
+        key,
+        { label: `${word('field', key)} (${languageName(tag)})`, required: isNeeded(key) },
+      ]);
       return this.fields((all[tag] ??= {}), keys, Object.fromEntries(labels));
     };
     return html`<details><summary>${text('translations')}</summary>${tags.map(language)}</details>`;

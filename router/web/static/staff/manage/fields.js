@@ -1,7 +1,8 @@
 /** The fields of a catalogue file: their labels, which are the texts `field_...`, and their kinds and limits. */
+import { termsInWords } from '../office/terms.js';
 import { KINDS } from './kinds.js';
-import { localName } from './museum.js';
-import { listOf, money, nameOfUnit, percent, text, word } from './words.js';
+import { CHANNELS, localName } from './museum.js';
+import { listOf, money, nameOfUnit, percent, text, weekdayName, word } from './words.js';
 
 /** @typedef {import('./types.js').Part} Part */
 
@@ -39,17 +40,41 @@ const FIELDS = {
   max_units_per_booking: { kind: 'whole', min: 1 },
   re_entry: { kind: 'check', fallback: false },
 
+  channels: { kind: 'many' },
+  min_notice_hours: { kind: 'whole', hint: 'noticeHint' },
+  monthly: { kind: 'whole', required: true, min: 1, max: 31 },
+  weekly: { kind: 'select' },
+  months_ahead: { kind: 'whole', required: true, max: 11 },
+  weeks_ahead: { kind: 'whole', required: true, max: 51, hint: 'weeksAheadHint' },
+  days_ahead: { kind: 'whole', required: true, max: 364, hint: 'daysAheadHint' },
+  share_basis_points: { kind: 'percent', min: 1, max: 10_000, hint: 'shareHint' },
+  amount: { kind: 'money', required: true, min: 1 },
+  per: { choices: ['ticket', 'order'] },
+  also_free: { kind: 'check', fallback: false },
+  until_hours_before: { kind: 'whole', required: true },
+  fee: { kind: 'money' },
+  fee_basis_points: { kind: 'percent', max: 10_000 },
+  names: { choices: ['', 'buyer', 'each'] },
+  options: { kind: 'lines' },
+  required: { kind: 'check', fallback: false },
+  show_at_gate: { kind: 'check', fallback: false },
+  valid: { choices: ['slot', 'day'] },
+
   price: { kind: 'money' },
   min_price: { kind: 'money' },
   max_price: { kind: 'money' },
   min_age: { kind: 'whole' },
   max_age: { kind: 'whole' },
   pax: { kind: 'whole', min: 1 },
+  max_pax: { kind: 'whole', min: 1, hint: 'maxPaxHint' },
+  max_per: { kind: 'ratio' },
+  suggested_price: { kind: 'money', hint: 'suggestedPriceHint' },
   max_quantity: { kind: 'whole', min: 1 },
   accompanied_by: { kind: 'many' },
   id_required: { kind: 'check', fallback: false },
 
   basis_points: { kind: 'percent', required: true, min: -10_000, hint: 'ruleHint' },
+  min_quantity: { kind: 'whole', min: 2 },
   min_days_ahead: { kind: 'whole' },
   max_days_ahead: { kind: 'whole' },
   min_sold_basis_points: { kind: 'percent', max: 10_000 },
@@ -61,6 +86,13 @@ const FIELDS = {
   suggested: { kind: 'amounts' },
   online: { kind: 'check', fallback: true },
   valid_months: { kind: 'whole', min: 1 },
+  stock: { kind: 'whole', hint: 'stockHint' },
+  stock_per_day: { kind: 'whole' },
+  venues: { kind: 'many' },
+  products: { kind: 'many' },
+  use_within_days: { kind: 'whole', min: 1, fallback: 365 },
+  valid_from: { choices: ['first_scan', 'sale'], fallback: 'first_scan' },
+  entries: { choices: ['once_per_venue', 'once_per_day'], fallback: 'once_per_venue' },
   payment_days: { kind: 'whole', max: 366 },
   certified_till: { kind: 'check', fallback: false },
 };
@@ -69,10 +101,26 @@ const FIELDS = {
  * @param {string} key
  * @returns {import('./types.js').Field}
  */
-export const fieldOf = (key) => ({ label: word('field', key), ...FIELDS[key] });
+export const fieldOf = (key) => ({
+  label: word('field', key),
+  ...FIELDS[key],
+  ...(key === 'channels' && { hint: 'channelsHint', options: CHANNELS.map((one) => [one, word('channel', one)]) }),
+});
 
 /**
- * A price rule's change and conditions, or a row of opening hours, in one line.
+ * The name of a key in a list of changes.
+ * @param {string} key
+ * @param {unknown} parent The key of the object that has it.
+ * @param {unknown} value
+ */
+export function labelOf(key, parent, value) {
+  if (parent === 'keep') return word('channel', key);
+  // `days` are weekdays, except in a pass.
+  return key === 'days' && typeof value === 'number' ? text('passDays') : word('field', key);
+}
+
+/**
+ * A price rule's change and conditions, or another row of a list, in one line.
  * @param {Part} row
  */
 export function summary({ name, translations, basis_points: change, prices = {}, days, from, to, ...conditions }) {
@@ -99,8 +147,15 @@ export function showValue(key, value) {
   value ??= FIELDS[key]?.fallback;
   if (value === undefined) return text('notSet');
   if (key === 'type') return word('unit', value);
+  if (key === 'kind' || FIELDS[key]?.choices) return word(key, value);
+  if (key === 'channels') return listOf([value].flat().map((one) => word('channel', one)));
+  if (key === 'refund' || key === 'change') return termsInWords(value, money);
+  if (key === 'weekly') return weekdayName(value);
+  // A pass has a number of days, and a batch a single time.
+  if ((key === 'days' || key === 'at') && !Array.isArray(value)) return String(value);
   if (show) return show(value);
   if (Array.isArray(value)) return listOf(value.map((item) => showValue('', item))) || text('notSet');
   if (typeof value !== 'object') return String(value);
+  if (value.amount) return summary({ ...value, id: undefined });
   return value.id ? nameOfUnit(value) : summary(value);
 }

@@ -4,11 +4,12 @@
  */
 import { ApiError } from '../api.js';
 import { html, isolated } from '../view.js';
+import { isSame } from './changes.js';
 import { KINDS } from './kinds.js';
 import { WEEKDAYS } from './museum.js';
 import { focusSoon, redraw } from './page.js';
 import { english } from './parts.js';
-import { t, text, weekdayName } from './words.js';
+import { t, text, weekdayName, word } from './words.js';
 
 /**
  * @typedef {import('./types.js').Part} Part
@@ -40,7 +41,8 @@ export class Form {
   #drawn = new Map();
   /** @type {Map<string, unknown>} */
   #refusals = new Map();
-  #wasSubmitted = false;
+  /** Whether fields show their problems although nobody has left them. */
+  wasSubmitted = false;
   /**
    * The stored version of each object, if the form changes something that exists.
    * @type {WeakMap<Part, Part>}
@@ -79,7 +81,7 @@ export class Form {
 
   /** Opens what hides a wrong field, and moves the focus to the first one. */
   showProblems() {
-    this.#wasSubmitted = true;
+    this.wasSubmitted = true;
     redraw();
     for (const details of document.querySelectorAll('details')) details.open ||= !!details.querySelector('.problem');
     focusSoon(`[id^=${this.name}-][aria-invalid=true]`);
@@ -106,7 +108,7 @@ export class Form {
       const place = `${pointer.slice(prefix.length)}/`;
       // An issue may concern one item of a field's list, or a whole row of fields.
       const field =
-        fields.find((field) => place.startsWith(`${field}/`)) ??
+        fields.findLast((field) => place.startsWith(`${field}/`)) ??
         (/\d\/$/.test(place) && fields.find((field) => field.startsWith(place)));
       if (field) this.mark(field, english(detail));
       return field;
@@ -173,7 +175,7 @@ export class Form {
     const pointer = `${pointerTo(this.values, owner)}/${key}`;
     const own = this.#problemOf(owner, key, field);
     this.#drawn.set(pointer, Boolean(own));
-    return ((this.#wasSubmitted || this.#inputs.get(owner)?.[key]?.isLeft) && own) || this.#refusals.get(pointer);
+    return ((this.wasSubmitted || this.#inputs.get(owner)?.[key]?.isLeft) && own) || this.#refusals.get(pointer);
   }
 
   /**
@@ -182,16 +184,18 @@ export class Form {
    * @param {Field} field
    */
   field(owner, key, field) {
-    const { kind = 'text', label, hint, required, min = 0, options, fallback } = field;
+    const { label, hint, required, min = 0, fallback, shown, store } = field;
+    const kind = field.choices ? 'select' : (field.kind ?? 'text');
+    const options = field.choices?.map((one) => [one, word(key, one || 'none')]) ?? field.options;
     /** @type {import('./types.js').Kind} */
     const { input, read = (typed) => typed, edit = String } = KINDS[kind];
     const id = this.idOf(owner, key);
     const inputs = this.#inputs.get(owner) ?? {};
     this.#inputs.set(owner, inputs);
-    const value = owner[key] ?? fallback;
+    const value = shown ?? owner[key] ?? fallback;
     const problem = this.problem(owner, key, field);
     const original = this.originals.get(owner);
-    const isChanged = original && JSON.stringify(original[key] ?? fallback) !== JSON.stringify(value);
+    const isChanged = original && !isSame(original[key] ?? fallback, owner[key] ?? fallback);
     const notes =
       (problem || hint) &&
       html`<div id="${id}-notes">
@@ -199,7 +203,8 @@ export class Form {
     </div>`;
     const common = { id, 'aria-invalid': String(Boolean(problem)), 'aria-describedby': notes && `${id}-notes` };
     const set = (/** @type {unknown} */ changed) => {
-      owner[key] = changed;
+      if (store) store(changed);
+      else owner[key] = changed;
       this.changed();
     };
 
@@ -226,7 +231,7 @@ export class Form {
     }
 
     const onInput = (/** @type {Input} */ { target }) => {
-      const typed = target.value.trim();
+      const typed = kind === 'select' ? target.value : target.value.trim();
       const parsed = typed ? read(typed) : undefined;
       // A date field has no value while its date is incomplete.
       inputs[key] = { typed: target.value, isUnreadable: typed ? parsed === undefined : target.validity.badInput };
@@ -244,17 +249,18 @@ export class Form {
       ...(min < 0 && { inputmode: 'text', dir: 'ltr' }),
       class: isChanged ? 'changed' : undefined,
       'aria-required': required ? 'true' : undefined,
-      value: inputs[key]?.typed ?? (value === undefined ? '' : edit(value)),
+      value: (kind === 'select' ? undefined : inputs[key]?.typed) ?? (value === undefined ? '' : edit(value)),
       onInput,
       onBlur,
     };
     const choices = options?.map(([one, name]) => html`<option value=${one}>${name}</option>`);
+    const isLong = kind === 'long' || kind === 'lines';
     const was = isChanged && /whole|money|percent|taxRate|time/.test(kind) && original[key] !== undefined;
     return html`<div class="field ${kind}">
       <span><label for=${id}>${label}</label> ${was && html`<span class="was">${t('was', { value: edit(original[key]) })}</span>`}</span>
-      ${kind === 'long' && html`<textarea rows="3" dir="auto" ...${properties} />`}
+      ${isLong && html`<textarea rows="3" dir="auto" ...${properties} />`}
       ${kind === 'select' && html`<select ...${properties}>${choices}</select>`}
-      ${kind !== 'long' && kind !== 'select' && html`<input ...${properties} />`}
+      ${!isLong && kind !== 'select' && html`<input ...${properties} />`}
       ${notes}
     </div>`;
   }

@@ -40,10 +40,18 @@ const percentage = (decimals) => ({
   wrong: 'wrongPercent',
 });
 
+/** @param {number} ratio */
+const editRatio = (ratio) =>
+  ratio < 1 && Math.abs(ratio * Math.round(1 / ratio) - 1) < 1e-9 ? `1/${Math.round(1 / ratio)}` : String(ratio);
+
 /** @satisfies {Record<string, import('./types.js').Kind>} */
 export const KINDS = {
   text: { input: { dir: 'auto' } },
   long: {},
+  lines: {
+    read: (typed) => typed.split(/\s*\n\s*/),
+    edit: (all) => all.join('\n'),
+  },
   select: {},
   id: {
     input: { dir: 'ltr', autocapitalize: 'off' },
@@ -77,6 +85,16 @@ export const KINDS = {
     show: (all) => listOf(all.map(money)),
     wrong: 'wrongAmount',
     example: () => [500, 1000].map(editMoney).join('; '),
+  },
+  ratio: {
+    input: { dir: 'ltr' },
+    read(typed) {
+      const [, count = '', per = 1] = /^(\d{1,3}(?:[.,]\d\d?)?)\s*(?:[/:]\s*([1-9]\d{0,2}))?$/.exec(bare(typed)) ?? [];
+      return Number(count.replace(',', '.')) / Number(per) || undefined;
+    },
+    edit: editRatio,
+    show: editRatio,
+    wrong: 'wrongRatio',
   },
   percent: percentage(2),
   taxRate: percentage(4),

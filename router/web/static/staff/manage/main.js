@@ -36,6 +36,7 @@ const SECTIONS = [
     'bookings',
     [
       ['bookings', 'bookings', 'booking'],
+      ['visitorList', 'visitors'],
       ['owedTitle', 'owed'],
     ],
   ],

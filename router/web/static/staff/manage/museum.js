@@ -8,6 +8,7 @@ export const venue = document.body.dataset.venue ?? '';
 export const VENUE = `/v1/venues/${venue}`;
 export const ADMIN = `/v1/admin/venues/${venue}`;
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
+export const CHANNELS = ['web', 'counter', 'kiosk', 'phone', 'reseller'];
 const DAY_MS = 86_400_000;
 
 /** `main.js` fills this before it opens a screen. */
@@ -23,10 +24,26 @@ export async function readCatalogue() {
 }
 
 /**
+ * All museums or products of this museum's network.
+ * @param {'venues' | 'products'} list
+ * @returns {Promise<Part[]>}
+ */
+export async function listOfNetwork(list) {
+  const { network } = await send('GET', VENUE);
+  const parameters = new URLSearchParams({ network, limit: '200' });
+  for (const all = []; ;) {
+    const page = await send('GET', `/v1/${list}?${parameters}`);
+    all.push(...page.data);
+    if (!page.has_more) return all;
+    parameters.set('cursor', page.next_cursor);
+  }
+}
+
+/**
  * @param {Part} part
  * @returns {string}
  */
-export const localName = (part) => part.translations?.[language]?.name ?? part.name ?? part.id ?? '';
+export const localName = (part) => part.translations?.[language]?.name ?? part.name ?? part.label ?? part.id ?? '';
 
 /** @param {string} id A product's id, or that of one of its slots. */
 export const productOf = (id) => museum.catalogue.products.find((product) => product.id === id.split('@')[0]);

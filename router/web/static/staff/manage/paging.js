@@ -14,21 +14,22 @@ const MAX_REQUESTS = 20;
  * @param {string} path
  * @param {import('./types.js').Parameters} parameters With `cursor`, unless this is the first page.
  * @param {string} [list] The response's property that has the items.
- * @returns {Promise<{ items: any[], next?: string }>}
+ * @returns {Promise<{ items: any[], next?: string, last: any }>} `last` is the last response.
  */
 export async function readPage(path, parameters, list = 'data') {
   const items = [];
+  let last;
   let next = parameters.cursor && String(parameters.cursor);
   for (
     let requests = 0;
     requests === 0 || (next && items.length < PAGE_SIZE && requests < MAX_REQUESTS);
     requests += 1
   ) {
-    const page = await read(path + query({ ...parameters, cursor: next }));
-    items.push(...page[list]);
-    next = page.next_cursor;
+    last = await read(path + query({ ...parameters, cursor: next }));
+    items.push(...last[list]);
+    next = last.next_cursor;
   }
-  return { items, next: next || undefined };
+  return { items, next: next || undefined, last };
 }
 
 /**

@@ -1,10 +1,10 @@
 /** Says in words what an edit of the catalogue changes, and what it means for those who have booked. */
 import { locale } from '../texts.js';
 import { html, isolated } from '../view.js';
-import { showValue } from './fields.js';
+import { labelOf, showValue } from './fields.js';
 import { productName } from './museum.js';
 import { effect, table } from './parts.js';
-import { count, money, nameOfUnit, t, text, unitName, when, word } from './words.js';
+import { count, money, nameOfUnit, t, text, unitName, when } from './words.js';
 
 /** The preview names at most this many slots or days. */
 const ROWS = 8;
@@ -18,10 +18,12 @@ export function languageName(tag) {
 export function describe({ path, before, after, isRow }) {
   const names = path.map((step, at) => {
     if (typeof step !== 'string') return nameOfUnit(step);
-    return path[at - 1] === 'translations' ? languageName(step) : step !== 'translations' && word('field', step);
+    return path[at - 1] === 'translations'
+      ? languageName(step)
+      : step !== 'translations' && labelOf(step, path[at - 1], after ?? before);
   });
   const what = names.filter(Boolean).join(' · ');
-  const key = String(path.at(-1));
+  const key = path.at(-2) === 'max_per' ? 'max_per' : String(path.at(-1));
   if (isRow) return t(after ? 'rowAdded' : 'rowRemoved', { what, row: showValue('', after ?? before) });
   return t('valueChanged', { what, before: showValue(key, before), after: showValue(key, after) });
 }

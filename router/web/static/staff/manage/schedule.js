@@ -16,10 +16,10 @@ const REQUIRED = { required: true };
 const EASTER_DAYS = Array.from({ length: 112 }, (_, at) => `easter${at > 49 ? '+' : ''}${at - 49 || ''}`);
 
 /**
- * The dates that are being chosen, by the object whose list gets them.
- * @type {WeakMap<Part, Form>}
+ * The dates that are being chosen, by the list that gets them and its object.
+ * @type {Record<'dates' | 'closed', WeakMap<Part, Form>>}
  */
-const drafts = new WeakMap();
+const drafts = { dates: new WeakMap(), closed: new WeakMap() };
 
 /** @param {Part} draft */
 function written({ kind, first, last = first, week, weekday, month, easter }) {
@@ -66,34 +66,42 @@ function draftFields(draft) {
 }
 
 /**
- * A list of dates in words, and fields to add to it.
+ * A list of dates in words, and fields to add to it. Dates are in the list as soon as their fields are complete, and
+ * fields that are half filled keep the form from being saved.
  * @param {Editor} editor
  * @param {Part} owner
  * @param {'dates' | 'closed'} key
  */
-export function datesField({ form }, owner, key, required = false) {
-  const label = word('field', key);
+export function datesField({ form }, owner, key, required = false, label = word('field', key)) {
   const problem = form.problem(owner, key, { label, required });
   const id = form.idOf(owner, key);
   const fresh = { kind: key === 'closed' ? 'yearly' : 'once', week: 'first', weekday: 'sun', easter: 'easter' };
-  const draft = drafts.get(owner);
+  const draft = drafts[key].get(owner);
+  if (draft) draft.wasSubmitted ||= form.wasSubmitted && Boolean(draft.values.last);
+  const fields = draft?.draw(() => draftFields(draft));
+  form.problem(owner, `${key}-new`, { label, required: Boolean(draft?.values.last) && !draft?.isReadable });
   /** @type {string[]} */
   const all = owner[key] ?? [];
-  const set = (/** @type {string[]} */ dates) => {
-    owner[key] = dates.length > 0 || key === 'closed' ? dates : undefined;
+  const store = (/** @type {string[]} */ dates) => {
+    owner[key] = dates.length > 0 ? [...new Set(dates)] : undefined;
     form.changed();
+  };
+  const set = (/** @type {string[]} */ dates) => {
+    drafts[key].delete(owner);
+    store(dates);
     focusSoon(`#${id}`);
   };
   const begin = () => {
-    drafts.set(owner, new Form({ ...fresh }, undefined, `${id}-new`));
-    redraw();
+    const take = () => {
+      // A form knows only after a drawing whether its fields can be read.
+      redraw();
+      store(begun.isReadable ? [...all, written(begun.values)] : all);
+    };
+    const begun = new Form({ ...fresh }, take, `${id}-new`);
+    drafts[key].set(owner, begun);
     focusSoon(`#${id}-new-kind`);
   };
-  const add = () => {
-    if (!draft?.isReadable) return draft?.showProblems();
-    drafts.delete(owner);
-    set([...new Set([...all, written(draft.values)])]);
-  };
+  const add = () => (draft?.isReadable ? set(all) : draft?.showProblems());
   // Single days that are over stay stored, and would only make the list long.
   const shown = all.filter((dates) => key !== 'closed' || !/^[\d-]{10}$/.test(dates) || dates >= today());
   const row = (/** @type {string} */ dates) => html`<li key=${dates}>
@@ -104,7 +112,7 @@ export function datesField({ form }, owner, key, required = false) {
   return html`<fieldset class="dates of-${key}">
     <legend>${label}</legend>
     ${shown.length > 0 && html`<ul>${shown.map(row)}</ul>`}
-    ${draft && html`<div class="fields">${draft.draw(() => draftFields(draft))}</div>`}
+    ${draft && html`<div class="fields">${fields}</div>`}
     <button type="button" id=${id} onClick=${draft ? add : begin}>${text(draft ? 'takeDates' : 'addDates')}</button>
     ${problem && html`<p class="problem">${problem}</p>`}
   </fieldset>`;
@@ -132,6 +140,6 @@ export function timesList(editor, list) {
     special_days: [{ from: '10:00', to: '14:00' }, 'addSpecialDay'],
     starts: [{ days: [] }, 'addStarts'],
   })[list];
-  return html`${rows.length > 0 && html`<ul class="rows hours">${rows.map(row)}</ul>`}
+  return html`${rows.length > 0 && html`<ul class="rows forms hours">${rows.map(row)}</ul>`}
     ${editor.addButton(list, fresh, 'days', label)}`;
 }

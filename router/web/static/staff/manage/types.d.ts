@@ -1,4 +1,5 @@
 /** Types of the manager's page, and the parts of the API's responses that it uses. Browsers never load this file. */
+import type { Terms } from '../office/terms.js';
 import type { Money, Session } from '../types.js';
 import type { Editor } from './editor.js';
 import type { KINDS } from './kinds.js';
@@ -58,6 +59,11 @@ export interface Field {
   max?: number;
   /** Value and name of each choice. */
   options?: string[][];
+  /** The values of a list whose names are the texts `KEY_VALUE`. In place of `kind` and `options`. */
+  choices?: string[];
+  /** For a field whose value is not stored as it is: the value that it shows, and how it stores another. */
+  shown?: unknown;
+  store?(value: any): unknown;
   /** What a missing value means. */
   fallback?: unknown;
   /** Returns what is wrong with a value, if anything. */
@@ -193,12 +199,22 @@ export interface Drawer {
   difference?: Money;
 }
 
+/** A good or a fee of a sale. */
+export interface Extra {
+  name: string;
+  quantity: number;
+  total: Money;
+  line?: number;
+  cancelled?: boolean;
+}
+
 export interface Booking {
   reference: string;
   status: string;
   channel: string;
-  lines: { slot: string; unit: string; quantity: number; total: Money; cancelled?: boolean }[];
-  goods?: { name: string; quantity: number; total: Money; cancelled?: boolean }[];
+  lines: { slot: string; unit: string; quantity: number; total: Money; pax?: number; cancelled?: boolean }[];
+  goods?: Extra[];
+  fees?: (Extra & { fee: string })[];
   total: Money;
   people: number;
   created_at: string;
@@ -209,10 +225,13 @@ export interface Booking {
 }
 
 /** A booking or an order. */
-export interface Sale {
+export interface Sale extends Pick<Booking, 'status' | 'goods' | 'fees'> {
   id: string;
   total: Money;
-  legs?: unknown[];
+  lines?: Booking['lines'];
+  terms?: { product: string; refund?: Terms; change?: Terms }[];
+  legs?: { venue: string; items?: Booking['lines']; terms?: Sale['terms'] }[];
+  tickets?: { id: string; status: string; unit: string; slot?: string; venue?: string; pass?: Part }[];
   counter_payment?: { method: string; amount: Money; returned: Money; owed: Money };
   refunds?: { amount: Money; status: string }[];
 }

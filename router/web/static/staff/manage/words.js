@@ -116,3 +116,15 @@ export const nameOfUnit = (unit) =>
  * @param {string} id
  */
 export const unitName = (product, id) => nameOfUnit(productOf(product)?.units.find((unit) => unit.id === id) ?? { id });
+
+/**
+ * The name of a booking fee, or of a fee of the terms, whose id is `terms:refund` or `terms:change`.
+ * @param {string} id
+ * @param {string} [name] For a fee that the catalogue no longer has.
+ */
+export function feeName(id, name) {
+  if (id.startsWith('terms:')) return word('fee', id.slice('terms:'.length));
+  return localName(
+    museum.catalogue.products.flatMap(({ fees = [] }) => fees).find((fee) => fee.id === id) ?? { id, name },
+  );
+}

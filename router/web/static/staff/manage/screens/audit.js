@@ -1,7 +1,7 @@
 /** The audit log in words, newest first. `cursor` is the number of the first line that is shown. */
 import { html, isolated } from '../../view.js';
 import { read } from '../client.js';
-import { showValue } from '../fields.js';
+import { labelOf, showValue } from '../fields.js';
 import { VENUE, localName, museum, productName, validDay } from '../museum.js';
 import { Resource, address } from '../page.js';
 import { pager } from '../paging.js';
@@ -23,12 +23,21 @@ function edit(change) {
     if (steps[at - 1] === 'units') return unitName(steps[1] ?? '', step);
     if (steps[at - 1] === 'goods')
       return localName(museum.catalogue.goods?.find(({ id }) => id === step) ?? { id: step });
-    return validDay(step) ? when(step, 'date') : /^(products|units|goods)$/.test(step) ? '' : word('field', step);
+    return validDay(step)
+      ? when(step, 'date')
+      : /^(products|units|goods)$/.test(step)
+        ? ''
+        : labelOf(step, steps[at - 1], parseInt(what) || what);
   });
   const name = names.filter(Boolean).join(' · ');
+  // The log cuts long lists, and half a list of objects says nothing to a manager.
+  if (what.split(' -> ').some((value) => /^\[?\{.*\.\.\.$/s.test(value))) {
+    const verb = what.startsWith('none') ? 'added' : what.endsWith('none') ? 'removed' : 'changed';
+    return isolated(`${name}: ${word('edit', verb)}`);
+  }
   const [before, after] = what.split(' -> ').map((value) => {
     try {
-      return showValue(steps.at(-1) ?? '', JSON.parse(value) ?? undefined);
+      return showValue(steps.at(-1) ?? '', value === 'none' ? undefined : JSON.parse(value));
     } catch {
       return value;
     }
@@ -80,6 +89,10 @@ function subject({ operation, about }) {
     const how = way === 'card' ? text('paid_card') : word('by', way.replace(' ', '_'));
     const link = html`<a href=${address('booking', { reference })}><bdi>${reference}</bdi></a>`;
     return [link, minor && [' · ', isolated(money(Number(minor)))], ' · ', isolated(how)];
+  }
+  if (operation === 'refund_tickets' || operation === 'move_tickets') {
+    const [, reference = '', rest = ''] = /^([\w-]*)(.*)$/s.exec(about) ?? [];
+    return html`<a href=${address('booking', { reference })}><bdi>${reference}</bdi></a> ${isolated(rest)}`;
   }
   if (operation === 'change_promo_code') return isolated(voucherChanges(about));
   const [, reference] = /^([A-Z0-9]+-[A-Z0-9]{4}-[A-Z0-9]+)(#\d+| lines .*)?$/.exec(about) ?? [];

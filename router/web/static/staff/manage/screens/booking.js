@@ -1,19 +1,45 @@
-/** One booking: what was bought and how it was paid, its documents, and its cancellation. */
+/** One booking: what was bought and how it was paid, its terms, names and documents, and its cancellation. */
 import { hasStatus } from '../../api.js';
+import { termsInWords } from '../../office/terms.js';
 import { html, isolated } from '../../view.js';
+import { answersPanel } from '../answers.js';
 import { read, write } from '../client.js';
 import { documentTable } from '../documents.js';
+import { exceptionForm, keptOf } from '../exception.js';
 import { Form } from '../form.js';
 import { VENUE, museum, productName, venue } from '../museum.js';
 import { Resource, Task, address, focusSoon, go, query } from '../page.js';
 import { readPage } from '../paging.js';
 import { effect, facts, failure, heading, nothing, panel, show, table, taskButton } from '../parts.js';
-import { amount, count, money, slotTime, t, text, unitName, when, word } from '../words.js';
+import { amount, count, feeName, money, slotTime, t, text, unitName, when, word } from '../words.js';
 
 /**
  * @typedef {import('../types.js').Booking} Booking
  * @typedef {NonNullable<Awaited<ReturnType<typeof load>>>} Loaded
  */
+
+/**
+ * A failure must not keep the manager from the rest of the booking.
+ * @param {string} reference
+ */
+async function loadAnswers(reference) {
+  const path = `/v1/bookings/${encodeURIComponent(reference)}/answers${query({ venue })}`;
+  try {
+    const { forms, names = {} } = await read(path);
+    return { names, view: answersPanel(path, forms) };
+  } catch (error) {
+    const asks = museum.catalogue.products.some(({ names, questions }) => names || questions);
+    return {
+      names: {},
+      view: () =>
+        asks &&
+        panel(
+          text('namesAndAnswers'),
+          failure(error, () => go(location.hash)),
+        ),
+    };
+  }
+}
 
 /**
  * The list says how a booking was paid. Only the booking or its order has the id that a change needs.
@@ -36,30 +62,59 @@ async function load(reference) {
   );
   const path = sale && `/v1/${kind}/${sale.id}`;
   const method = sale?.counter_payment?.method ?? booking.paid_by;
-  const [{ documents }, { drawers }] = await Promise.all([
+  const [{ documents }, { drawers }, answers] = await Promise.all([
     path ? read(`${path}/documents`) : { documents: [] },
     method === 'cash' ? read(`${VENUE}/drawers`) : { drawers: [] },
+    loadAnswers(booking.reference),
   ]);
   /** @type {string[]} */
   const openDrawers = drawers.flatMap((/** @type {import('../types.js').Drawer} */ one) =>
     one.closed_at ? [] : [one.drawer],
   );
-  return { booking, sale, method, path, documents, openDrawers };
+  // The drawer that took the cash is offered first.
+  openDrawers.sort((a, b) => Number(b === booking.drawer) - Number(a === booking.drawer));
+  return { booking, sale, method, path, documents, openDrawers, answers };
 }
 
 /** @param {Booking} booking */
-function linesTable({ lines, goods = [], total }) {
-  /** @type {(name: unknown, line: Booking['lines'][number] | NonNullable<Booking['goods']>[number]) => unknown[]} */
+function linesTable({ lines, goods = [], fees = [], total }) {
+  /** @type {(name: unknown, line: Omit<import('../types.js').Extra, 'name'>) => unknown[]} */
   const row = (name, line) => [
     [name, line.cancelled && html` <span class="faint">(${text('status_cancelled')})</span>`],
     count(line.quantity),
     line.cancelled ? html`<s>${amount(line.total.amount)}</s>` : amount(line.total.amount),
   ];
-  const visit = (/** @type {Booking['lines'][number]} */ { slot, unit }) =>
-    html`${isolated(unitName(slot, unit))}<br /><span class="faint">${isolated(productName(slot))}, ${slotTime(slot)}</span>`;
-  const rows = [...lines.map((line) => row(visit(line), line)), ...goods.map((good) => row(isolated(good.name), good))];
+  const visit = (/** @type {Booking['lines'][number]} */ { slot, unit, pax }) =>
+    html`${isolated(unitName(slot, unit))}${pax && [' · ', t('peopleCount', { n: pax })]}<br /><span class="faint">${isolated(productName(slot))}, ${slotTime(slot)}</span>`;
+  const rows = [
+    ...lines.map((line) => row(visit(line), line)),
+    ...goods.map((good) => row(isolated(good.name), good)),
+    ...fees.map((fee) => row(isolated(feeName(fee.fee, fee.name)), fee)),
+  ];
   const labels = [text('what'), `#${text('quantity')}`, `#${museum.catalogue.currency}`];
   return table(labels, rows, { sum: [text('sum'), '', amount(total.amount)] });
+}
+
+/**
+ * The terms that the sale was made with.
+ * @param {Loaded} sold
+ * @param {'refund' | 'change'} key
+ */
+function termsOf({ sale, booking }, key) {
+  const all = sale?.terms ?? sale?.legs?.find((leg) => leg.venue === venue)?.terms;
+  const isMixed = new Set(booking.lines.map(({ slot }) => productName(slot))).size > 1;
+  return all?.map(
+    (terms) =>
+      html`<p>${isMixed && [isolated(productName(terms.product)), ': ']}${termsInWords(terms[key], money)}</p>`,
+  );
+}
+
+/** @param {Loaded} sold */
+function passesOf({ sale }) {
+  const passes = (sale?.tickets ?? []).flatMap(({ pass, status }) => (pass && status !== 'void' ? pass : []));
+  const days = (/** @type {import('../types.js').Part} */ { first_day: first, last_day: last, use_by: day }) =>
+    first ? `${when(first, 'date')} – ${when(last, 'date')}` : t('firstEntryBy', { day: when(day, 'date') });
+  return passes.length > 0 && passes.map((pass) => html`<p>${isolated(pass.name)}: ${days(pass)}</p>`);
 }
 
 /** @param {import('../types.js').Given} parameters */
@@ -68,6 +123,26 @@ export function open({ reference = '' }) {
   const [task, settling, downloads] = [new Task(), new Task(), new Task()];
   /** @type {Form | undefined} */
   let asking;
+  /** @type {(() => unknown) | undefined} */
+  let exception;
+
+  /** @param {Loaded} sold */
+  function exceptions({ booking, sale, path, method, openDrawers: drawers, answers: { names } }) {
+    if (asking || !sale || !path || !booking.confirmed_at) return undefined;
+    const isCancelled = booking.status === 'cancelled';
+    const button = (/** @type {'refund' | 'move'} */ action) => {
+      const close = () => [(exception = undefined), focusSoon(`#${action}`)];
+      const begin = () => {
+        exception = exceptionForm({ sale, path, method, drawers, names }, action, close);
+        focusSoon('#question');
+      };
+      return html`<button id=${action} onClick=${begin}>${word('exception', action)}</button>`;
+    };
+    return html`<div class="tools">
+      ${(sale.status !== 'cancelled' || keptOf(sale) > 0) && button('refund')}
+      ${!isCancelled && booking.lines.some(({ cancelled }) => !cancelled) && button('move')}
+    </div>`;
+  }
 
   /** @param {Loaded} sold */
   function cancellation({ booking, sale, method, path, openDrawers }) {
@@ -76,7 +151,7 @@ export function open({ reference = '' }) {
     if (!sale) return nothing('orderElsewhere');
     const label = text(isHold ? 'releaseHold' : 'cancelBooking');
     const ask = () => {
-      asking = new Form({ drawer: openDrawers.find((drawer) => drawer === booking.drawer) ?? openDrawers[0] });
+      asking = new Form({ drawer: openDrawers[0] });
       focusSoon('#question');
     };
     const form = asking;
@@ -85,12 +160,18 @@ export function open({ reference = '' }) {
     const payment = isCash ? { method, drawer: form.values.drawer } : method === 'card' ? { method } : undefined;
     const cancel = async () => {
       const isDone = (/** @type {{ status: string }} */ { status }) => status !== 'done';
-      await write('POST', `${path}/${isHold ? 'release' : 'cancel'}`, isHold ? undefined : { payment }, { isDone });
+      const after = await write('POST', `${path}/${isHold ? 'release' : 'cancel'}`, isHold ? undefined : { payment }, {
+        isDone,
+      });
       go(location.hash, {
-        message: isHold ? text('status_released') : t('refundedAll', { n: 1, amount: money(sale.total) }),
+        message: isHold
+          ? text('status_released')
+          : t('refundedAll', { n: 1, amount: money(keptOf(sale) - keptOf({ ...after, status: 'cancelled' })) }),
       });
     };
     const keep = () => [(asking = task.error = undefined), focusSoon('#ask')];
+    // Only a refund with a reason returns the fees of earlier changes and cancellations.
+    const refund = keptOf({ ...sale, fees: sale.fees?.filter(({ fee }) => !fee.startsWith('terms:')) });
     const hasNoDrawer = isCash && openDrawers.length === 0;
     const options = openDrawers.map((drawer) => [drawer, drawer]);
     const fields = () => html`
@@ -105,7 +186,7 @@ export function open({ reference = '' }) {
       ${failure(task.error)}
       <div class="decide">
         <button type="button" onClick=${keep}>${text('back')}</button>
-        ${!hasNoDrawer && taskButton(task, isHold ? label : t('cancelAndRefundAmount', { amount: money(sale.total) }), cancel, 'main')}
+        ${!hasNoDrawer && taskButton(task, isHold ? label : t('cancelAndRefundAmount', { amount: money(refund) }), cancel, 'main')}
       </div>`;
     return form.view(fields, () => {}, 'question');
   }
@@ -134,6 +215,9 @@ export function open({ reference = '' }) {
       ['paid', method && word('paid', method)],
       ['drawer', booking.drawer],
       ['order', booking.order && isolated(booking.order.reference)],
+      ['field_refund', termsOf(sold, 'refund')],
+      ['field_change', termsOf(sold, 'change')],
+      ['passes', passesOf(sold)],
       ['refunds', refunds(sold)],
       [
         'owed',
@@ -141,7 +225,8 @@ export function open({ reference = '' }) {
       ],
     ]);
     return html`<div class="split">
-      ${panel(word('status', booking.status), [linesTable(booking), about, cancellation(sold)])}
+      ${panel(word('status', booking.status), [linesTable(booking), about, exception?.() ?? [cancellation(sold), exceptions(sold)]])}
+      ${sold.answers.view()}
       ${panel(text('documents'), documents.length > 0 ? documentTable(documents, `${path}/documents`, downloads) : nothing('noDocuments'))}
     </div>`;
   }

@@ -1,11 +1,18 @@
-/** The editor of something that is sold without a slot: an item, a donation or a gift card. */
+/** The editor of something that is sold without a slot: an item, a pass, a donation or a gift card. */
+import { html } from '../../view.js';
+import { read } from '../client.js';
 import { Editor, freeId } from '../editor.js';
-import { localName, museum } from '../museum.js';
-import { text, word } from '../words.js';
+import { VENUE, localName, museum } from '../museum.js';
+import { Resource } from '../page.js';
+import { nothing } from '../parts.js';
+import { passFields } from '../pass.js';
+import { datesField } from '../schedule.js';
+import { t, text } from '../words.js';
 
 /** @typedef {import('../types.js').Part} Part */
 
 const AMOUNTS = ['min_amount', 'max_amount', 'suggested'];
+const OF_PASSES = ['venues', 'products', 'days', 'valid_from', 'use_within_days', 'entries', 'id_required'];
 
 /**
  * The keys that a good cannot have, because of its kind or its fixed price.
@@ -13,6 +20,7 @@ const AMOUNTS = ['min_amount', 'max_amount', 'suggested'];
  */
 const foreignKeys = ({ kind = 'item', price }) => [
   ...(kind === 'item' || price !== undefined ? AMOUNTS : []),
+  ...(kind === 'pass' ? [] : OF_PASSES),
   kind === 'gift_card' ? 'tax_basis_points' : 'valid_months',
 ];
 
@@ -22,15 +30,36 @@ const foreignKeys = ({ kind = 'item', price }) => [
  */
 function fields(good, editor) {
   const keys = ['price', ...AMOUNTS, 'tax_basis_points', 'valid_months', 'max_quantity', 'description', 'online'];
-  return [
-    editor.fields(good, ['name', !editor.base && 'kind', ...keys.filter((key) => !foreignKeys(good).includes(key))], {
+  return editor.fields(
+    good,
+    ['name', !editor.base && 'kind', ...keys.filter((key) => !foreignKeys(good).includes(key))],
+    {
       name: { required: true },
-      kind: { kind: 'select', options: ['item', 'donation', 'gift_card'].map((kind) => [kind, word('kind', kind)]) },
+      kind: { choices: ['item', 'pass', 'donation', 'gift_card'] },
       price: (good.kind ?? 'item') === 'item' ? { required: true } : { hint: 'priceHint' },
-    }),
-    editor.translations(good, ['name', 'description']),
-  ];
+      min_amount: { required: good.kind === 'pass' },
+    },
+  );
 }
+
+/**
+ * @param {Part} good
+ * @param {Editor} editor
+ * @param {Part} [today] The good as it is on sale today.
+ */
+const stockSection = (good, editor, today) =>
+  editor.section(
+    'stockAndDates',
+    ['stock', 'stock_per_day', 'dates'],
+    [
+      editor.fields(good, ['stock', 'stock_per_day'], {
+        stock_per_day: { check: () => good.stock !== undefined && text('oneStock') },
+      }),
+      today?.left !== undefined && html`<p>${t('stockToday', { taken: today.taken, left: today.left })}</p>`,
+      datesField(editor, good, 'dates'),
+      nothing('goodDatesHint'),
+    ],
+  );
 
 /** @param {Part} good */
 function finish(good) {
@@ -40,13 +69,26 @@ function finish(good) {
 }
 
 /** @param {import('../types.js').Given} parameters */
-export const open = ({ id }) =>
-  new Editor({
+export function open({ id }) {
+  /** @type {Resource<{ goods: Part[] }>} */
+  const onSale = new Resource(() => read(`${VENUE}/goods?day=today`));
+  const ofPass = passFields();
+  return new Editor({
     list: 'goods',
     title: (good) => (good ? localName(good) : (id ?? text('newGood'))),
     pick: ({ goods }) => goods?.find((good) => good.id === id),
     fresh: id ? undefined : { kind: 'item' },
     remove: 'removeGood',
-    fields,
+    fields: (good, editor) => [
+      fields(good, editor),
+      good.kind === 'pass' && ofPass(good, editor),
+      stockSection(
+        good,
+        editor,
+        onSale.data?.goods.find((other) => other.id === id),
+      ),
+      editor.translations(good, ['name', 'description']),
+    ],
     finish,
   });
+}

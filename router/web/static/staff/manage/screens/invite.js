@@ -3,7 +3,7 @@ import { ApiError } from '../../api.js';
 import { html } from '../../view.js';
 import { write } from '../client.js';
 import { Form } from '../form.js';
-import { ADMIN, museum } from '../museum.js';
+import { ADMIN, localName, museum } from '../museum.js';
 import { Task, focusSoon } from '../page.js';
 import { failure, heading } from '../parts.js';
 import { secretBox } from '../secret.js';
@@ -29,15 +29,43 @@ export function open({ token }) {
   /** @type {{ title: unknown, secret: string, note: unknown, qr?: unknown } | undefined} */
   let made;
 
+  const isGate = () => !token && form.values.role === 'gate';
+
+  /** The products that a gate admits, and its door among theirs. */
+  function checkpointFields() {
+    const { values } = form;
+    const { products } = museum.catalogue;
+    const option = (/** @type {import('../types.js').Part} */ part) =>
+      /** @type {[string, string]} */ ([part.id, localName(part)]);
+    const admitted = products.filter(({ id }) => values.products?.includes(id) ?? true);
+    const doors = new Map(admitted.flatMap(({ doors = [] }) => doors).map(option));
+    if (!doors.has(values.door)) values.door = undefined;
+    return [
+      products.length > 1 &&
+        form.field(values, 'products', { label: text('onlyProducts'), kind: 'many', options: products.map(option) }),
+      doors.size > 0 &&
+        form.field(values, 'door', {
+          label: text('door'),
+          kind: 'select',
+          options: [['', text('entrance')], ...doors],
+        }),
+    ];
+  }
+
   async function makeLink() {
-    const { path, expires_at: until } = await write('POST', `${ADMIN}/sign-in-links`, form.values);
+    const { role, name } = form.values;
+    const { path, expires_at: until } = await write(
+      'POST',
+      `${ADMIN}/sign-in-links`,
+      isGate() ? form.values : { role, name },
+    );
     const secret = location.origin + path;
     // Without the picture, the link can still be sent.
     const qr = await qrCode(secret).catch(() => undefined);
     made = {
       title: text('scanThis'),
       secret,
-      note: t('worksOnce', { name: form.values.name, time: when(until, 'time') }),
+      note: t('worksOnce', { name, time: when(until, 'time') }),
       qr,
     };
     focusSoon('#made');
@@ -66,6 +94,7 @@ export function open({ token }) {
       roles.map((role) => [role, word('role', role), word('may', role)]),
     )}
     ${form.field(form.values, 'name', token ? { label: text('field_name'), kind: 'id', hint: 'wrongId', required: true } : { label: text('deviceName'), required: true })}
+    ${isGate() && checkpointFields()}
     ${failure(task.error)}
     <button class=${made ? '' : 'main'} aria-disabled=${String(task.busy)}>${text(token ? 'makeToken' : 'makeLink')}</button>`;
   const view = () => html`

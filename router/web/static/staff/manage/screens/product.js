@@ -4,7 +4,9 @@ import { Editor, freeId } from '../editor.js';
 import { summary } from '../fields.js';
 import { WEEKDAYS, localName, museum } from '../museum.js';
 import { nothing } from '../parts.js';
+import { channelsSection, doorsSection, feesSection, questionsSection, releaseSection } from '../product-rules.js';
 import { datesField, timesList } from '../schedule.js';
+import { termsSection } from '../terms.js';
 import { money, nameOfUnit, t, text, word } from '../words.js';
 
 /** @typedef {import('../types.js').Part} Part */
@@ -60,17 +62,40 @@ function unitRow(unit, editor) {
   const name = nameOfUnit(unit) || word('unit', unit.type);
   const others = units.filter((other) => other !== unit && other.id).map((other) => [other.id, nameOfUnit(other)]);
   const price = editor.form.field(unit, 'price', { label: isolated(name), kind: 'money', required: true });
-  const keys = ['name', 'type', 'min_price', 'max_price', 'min_age', 'max_age', 'pax', 'max_quantity', 'description'];
+  const keys = [
+    'name',
+    'type',
+    'min_price',
+    'max_price',
+    'min_age',
+    'max_age',
+    'pax',
+    'max_pax',
+    'max_quantity',
+    'suggested_price',
+    'description',
+  ];
+  const ratios = (unit.max_per ??= {});
+  const ratio = (/** @type {string[]} */ [id = '', name = '']) =>
+    editor.form.field(ratios, id, { kind: 'ratio', label: t('allowedFor', { name }) });
+  // A limit for a removed unit keeps its field, so that the manager can empty it.
+  const removed = Object.keys(ratios)
+    .filter((id) => !units.some((other) => other.id === id))
+    .map((id) => [id, id]);
+  const companions = [nothing('companionsHint'), html`<div class="fields">${[...others, ...removed].map(ratio)}</div>`];
   return html`<li class="unit" key=${unit}>
     ${price}
     ${rules.some((rule) => (rule.basis_points && unit.price > 0) || rule.prices?.[unit.id] >= 0) && html`<p class="faint">${priceSpan(unit, rules)}</p>`}
     <details>
       <summary><span>${t('moreAbout', { name })}</span></summary>
-      ${editor.fields(unit, [...keys, others.length > 0 && 'accompanied_by', 'id_required'], {
+      ${editor.fields(unit, [...keys, others.length > 0 && 'accompanied_by', 'id_required', 'channels'], {
+        max_pax: { min: unit.pax ?? 1 },
+        suggested_price: { min: unit.price },
         name: { required: !unit.id && unit.type === 'OTHER' },
         type: { kind: 'select', options: UNIT_TYPES.map((type) => [type, word('unit', type)]) },
         accompanied_by: { options: others },
       })}
+      ${units.length + removed.length > 1 && editor.section('field_max_per', ['max_per'], companions, unit)}
       ${editor.translations(unit, ['name'])}
       ${units.length > 1 && editor.removeButton('units', unit, 'removeUnit')}
     </details>
@@ -91,6 +116,8 @@ function ruleRow(rule, editor) {
     'first_day',
     'last_day',
     'min_sold_basis_points',
+    'min_quantity',
+    'channels',
   ];
   /** @type {Part[]} */
   const units = editor.form.values.units.filter((/** @type {Part} */ unit) => unit.id);
@@ -122,6 +149,13 @@ function fields(product, editor) {
   /** @type {Part[]} */
   const rules = product.price_rules ?? [];
   const further = FURTHER.filter((key) => product.kind !== 'day' || !key.startsWith('last_entry') || key in product);
+  const times = [
+    nothing('ownTimesHint'),
+    datesField(editor, product, 'dates'),
+    datesField(editor, product, 'closed', false, text('notOnDates')),
+    !product.starts?.length && timesList(editor, 'opening'),
+    !product.opening?.length && product.kind !== 'day' && timesList(editor, 'starts'),
+  ];
   return html`
     ${editor.fields(product, ['name', !editor.base && 'kind', ...keysOfKind(product.kind)], {
       name: { required: true },
@@ -131,13 +165,7 @@ function fields(product, editor) {
       <summary>${text('moreSettings')}</summary>
       ${editor.fields(product, further, { tax_basis_points: { hint: 'taxHint' } })}
     </details>
-    <details>
-      <summary>${text('ownTimes')}</summary>
-      ${nothing('ownTimesHint')}
-      ${datesField(editor, product, 'dates')}
-      ${!product.starts?.length && timesList(editor, 'opening')}
-      ${!product.opening?.length && product.kind !== 'day' && timesList(editor, 'starts')}
-    </details>
+    ${editor.section('ownTimes', ['dates', 'closed', 'opening', 'starts'], times)}
     ${editor.translations(product, ['name', 'description'])}
     <h2>${t('pricesIn', { currency: museum.catalogue.currency })}</h2>
     <ul class="rows">${product.units.map((/** @type {Part} */ unit) => unitRow(unit, editor))}</ul>
@@ -145,7 +173,26 @@ function fields(product, editor) {
     <h2>${text('field_price_rules')}</h2>
     ${nothing('rulesHint')}
     ${rules.length > 0 && html`<ul class="rows">${rules.map((rule) => ruleRow(rule, editor))}</ul>`}
-    ${editor.addButton('price_rules', {}, 'name', 'addRule')}`;
+    ${editor.addButton('price_rules', {}, 'name', 'addRule')}
+    <h2>${text('furtherRules')}</h2>
+    ${channelsSection(editor)} ${releaseSection(editor)} ${feesSection(editor)}
+    ${termsSection(editor, museum.catalogue)} ${questionsSection(editor)} ${doorsSection(editor)}`;
+}
+
+/**
+ * Gives ids to the new rows of a list. Rows of the same id are the same fee, question or door in all products of a
+ * museum, so a row shares its id only with those of the same name.
+ * @param {Part} product
+ * @param {string} list
+ */
+function giveIds(product, list) {
+  /** @type {Part[][]} */
+  const [rows, stored] = [product[list] ?? [], museum.catalogue.products.flatMap((other) => other[list] ?? [])];
+  const nameOf = (/** @type {Part} */ row) => row.name ?? row.label ?? '';
+  for (const row of rows) {
+    const twin = stored.find((other) => nameOf(other) === nameOf(row) && !rows.some(({ id }) => id === other.id));
+    row.id ??= twin?.id ?? freeId(nameOf(row), [...rows, ...stored], list.slice(0, -1));
+  }
 }
 
 /**
@@ -172,7 +219,18 @@ function finish(product) {
     // As above: a rule that is left without units must not apply to all.
     if (rule.units?.some(exists)) rule.units = rule.units.filter(exists);
   }
-  for (const list of ['price_rules', 'opening', 'starts']) if (product[list]?.length === 0) delete product[list];
+  for (const { max_per: ratios = {} } of units) {
+    // As above: the last limit must not vanish unnoticed.
+    const ids = Object.keys(ratios);
+    if (ids.some(exists)) for (const id of ids) if (!exists(id)) delete ratios[id];
+  }
+  for (const list of ['fees', 'questions', 'doors']) giveIds(product, list);
+  for (const question of product.questions ?? []) {
+    if (question.kind === 'choice') continue;
+    for (const texts of [question, ...Object.values(question.translations ?? {})]) delete texts.options;
+  }
+  for (const list of ['price_rules', 'opening', 'starts', 'release', 'fees', 'questions', 'doors'])
+    if (product[list]?.length === 0) delete product[list];
   return product;
 }
 

@@ -5,12 +5,15 @@ import { VENUE, localName, museum, productName, productOf, venue } from '../muse
 import { Resource, Task, address, query } from '../page.js';
 import { bar, chooser, failure, heading, hidden, nothing, show, table, taskButton } from '../parts.js';
 import { choosePeriod } from '../period.js';
-import { amount, count, money, t, text, unitName, when, word } from '../words.js';
+import { amount, count, feeName, money, t, text, unitName, when, word } from '../words.js';
 
 /**
  * @typedef {import('../types.js').Part} Part
  * @typedef {import('../types.js').Report} Report
  */
+
+/** Each museum that has sold passes takes two requests. Further ones are shown by their ids. */
+const NAMED_ISSUERS = 20;
 
 /** @param {import('../../types.js').Money} [value] */
 const minor = (value) => value?.amount ?? 0;
@@ -68,7 +71,13 @@ const REPORTS = {
   footfall: ({ days, hours, from, to }) => ({
     name:
       from === to
-        ? [text('hour'), (row) => isolated(`${when(row.hour, 'time')} · ${productName(row.product)}`)]
+        ? [
+            text('hour'),
+            (row) =>
+              isolated(
+                `${when(row.hour, 'time')} · ${row.product === 'goods:pass' ? text('passes') : productName(row.product)}`,
+              ),
+          ]
         : [text('day'), (row) => when(row.day, 'short')],
     rows: from === to ? hours : days,
     columns: [
@@ -76,6 +85,20 @@ const REPORTS = {
       [text('entries'), (row) => row.entered, count],
       [text('exits'), (row) => row.left, count],
     ],
+  }),
+  passes: ({ rows, issuers }) => ({
+    name: [
+      text('day'),
+      ({ day, issuer, good }) => {
+        const [seller, name] = [
+          issuers[issuer]?.name ?? issuer,
+          issuers[issuer]?.goods.find((/** @type {Part} */ { id }) => id === good)?.name ?? good,
+        ];
+        return isolated(`${when(day, 'short')} · ${name} · ${seller}`);
+      },
+    ],
+    rows,
+    columns: [[text('entries'), (row) => row.entries, count]],
   }),
   'no-shows': ({ rows }) => ({
     name: [text('day'), (row) => isolated(`${when(row.day, 'short')} · ${productName(row.product)}`)],
@@ -103,14 +126,29 @@ const REPORTS = {
 };
 
 /**
- * The name of a row that belongs to no product: a good, or a product that was removed.
+ * The name of a row that belongs to no product: a good, a fee, or a product that was removed.
  * @param {string} product
  * @param {string} unit
  */
 const goodName = (product, unit) =>
   product.startsWith('goods:')
-    ? localName(museum.catalogue.goods?.find(({ id }) => id === unit) ?? { id: unit })
+    ? localName(museum.catalogue.goods?.find(({ id }) => id === unit) ?? { name: feeName(unit) })
     : `${product} · ${unit}`;
+
+/**
+ * Adds the names and goods of the museums that have sold the passes. Where that fails, the rows show ids.
+ * @param {{ rows: Part[] }} report
+ */
+async function withIssuers(report) {
+  /** @type {Part} */
+  const issuers = {};
+  const load = async (/** @type {string} */ id) => {
+    const [{ name }, { goods }] = await Promise.all([read(`/v1/venues/${id}`), read(`/v1/venues/${id}/goods`)]);
+    issuers[id] = { name, goods };
+  };
+  await Promise.allSettled([...new Set(report.rows.map(({ issuer }) => issuer))].slice(0, NAMED_ISSUERS).map(load));
+  return { ...report, issuers };
+}
 
 /**
  * @param {Report} report
@@ -149,7 +187,7 @@ export function open(parameters) {
   const { from, to } = period;
   const route = kind === 'sales' && from === to ? 'sales-by-hour' : kind;
   const path = `${VENUE}/reports/${route}${query({ from, to })}`;
-  const report = new Resource(() => read(path));
+  const report = new Resource(() => (kind === 'passes' ? read(path).then(withIssuers) : read(path)));
   const task = new Task();
   const nameOf = (/** @type {string} */ kind) => word('report', kind.replace('-', '_'));
 

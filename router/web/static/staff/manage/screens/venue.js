@@ -1,8 +1,9 @@
-/** The editor of the museum itself: its texts, capacity, tax rate, opening hours and closed days. */
+/** The editor of the museum itself: its texts, capacity, tax rate, terms, opening hours and closed days. */
 import { html } from '../../view.js';
 import { Editor } from '../editor.js';
 import { nothing } from '../parts.js';
 import { datesField, timesList } from '../schedule.js';
+import { termsSection } from '../terms.js';
 import { text } from '../words.js';
 
 /** @typedef {import('../types.js').Part} Part */
@@ -21,6 +22,7 @@ function fields(venue, editor) {
       <summary>${text('moreSettings')}</summary>
       ${editor.fields(venue, ['address', 'description', 'checkout_minutes', 'void_minutes', 'exits_scanned'])}
     </details>
+    ${termsSection(editor)}
     ${editor.translations(venue, ['name', 'city', 'description'])}
     <h2>${text('field_opening')}</h2>
     ${timesList(editor, 'opening')}
@@ -36,5 +38,5 @@ export const open = () =>
     // The other parts have editors of their own, and a change there is no conflict here.
     pick: ({ products: _, goods: _goods, seller: _seller, ...venue }) => venue,
     fields,
-    finish: (venue) => (venue.special_days?.length === 0 ? { ...venue, special_days: undefined } : venue),
+    finish: (venue) => ({ closed: [], ...venue, ...(venue.special_days?.length === 0 && { special_days: undefined }) }),
   });

@@ -1,0 +1,80 @@
+/**
+ * Asks for the names and answers of a sale before its payment, or corrects those of a booking. Staff may leave any of
+ * them out. They are personal data, so they never enter `saved`.
+ * @import { AnswerForm, Answers, Question } from '../office/answers.js'
+ * @import { Sold } from './types.js'
+ */
+import { MAX_ANSWER, MAX_NAME, answersBody, optionsOf, typedOf } from '../office/answers.js';
+import { formatNumber } from '../texts.js';
+import { html, isolated } from '../view.js';
+import { decision, heading, keepKeys, submitting } from './parts.js';
+import { pathOf } from './purchase.js';
+import { get, put, showFailure } from './server.js';
+import { saved, state, update } from './state.js';
+import { itemName, readSlot, text } from './words.js';
+
+/**
+ * Reads the forms of a sale. If the same cart was held before, as after a declined card, its answers stay.
+ * @param {Sold} sold
+ */
+export async function loadAnswers(sold) {
+  const [before, cart] = [state.answers, sold.id === saved.sale?.id ? saved.cart.lines : undefined];
+  /** @type {Answers} */
+  const { forms } = await get(`${pathOf(sold)}/answers`);
+  const typed = { ...typedOf(forms), ...(cart && before?.cart === cart && before.typed) };
+  update({ answers: { id: sold.id, forms, typed, cart }, problem: undefined });
+}
+
+/**
+ * Stores what was typed, also for the hold that replaces an expired one. Returns whether the page still had it.
+ * @param {Sold} sold
+ */
+export async function storeAnswers(sold) {
+  const { answers } = state;
+  if (answers?.forms.length) await put(`${pathOf(sold)}/answers`, answersBody(answers.forms, answers.typed));
+  return Boolean(answers);
+}
+
+/**
+ * @param {Record<string, any>} owner
+ * @param {Pick<Question, 'id' | 'label' | 'description' | 'required'>} question
+ * @param {number} maxLength
+ * @param {string[][]} [options]
+ */
+function answerField(owner, { id, label, description, required }, maxLength, options) {
+  const onInput = (/** @type {{ target: HTMLInputElement }} */ { target }) => (owner[id] = target.value);
+  const common = { value: owner[id] ?? '', onInput };
+  const control = options
+    ? html`<select ...${common} onKeyDown=${keepKeys}>${options.map(([value, name]) => html`<option value=${value}>${name}</option>`)}</select>`
+    : html`<input type="text" dir="auto" autocomplete="off" spellcheck=${false} maxlength=${maxLength} ...${common} />`;
+  return html`<label class="field">
+    <span>${isolated(label)}${!required && html` <small>${text('optional')}</small>`}</span>
+    ${control}${description && html`<small>${isolated(description)}</small>`}
+  </label>`;
+}
+
+/**
+ * @param {Sold} sold
+ * @param {() => unknown} back
+ * @param {(isStored: boolean) => unknown} next
+ */
+export function answersScreen(sold, back, next) {
+  const { forms, typed = {} } = state.answers?.id === sold.id ? state.answers : {};
+  const tickets = forms?.filter(({ ticket }) => ticket) ?? [];
+  const person = (/** @type {AnswerForm} */ form) => {
+    const { id, ticket, questions } = form;
+    const title =
+      ticket && `${formatNumber(tickets.indexOf(form) + 1)} · ${itemName(ticket)} · ${readSlot(ticket.slot).name}`;
+    return html`<fieldset key=${id} class="person">
+      <legend>${isolated(title ?? text('buyer'))}</legend>
+      ${form.asks_name && answerField(typed[id], { id: 'name', label: text('name'), required: true }, MAX_NAME)}
+      ${questions.map((question) => answerField(typed[id].answers, question, MAX_ANSWER, optionsOf(question, text)))}
+    </fieldset>`;
+  };
+  const submit = () => (forms ? storeAnswers(sold).then(next) : loadAnswers(sold)).catch(showFailure);
+  return html`<form class="work" onSubmit=${submitting(submit)}>
+    ${heading(text('namesAndAnswers'))} ${forms?.map(person)}
+    ${saved.sale && html`<div><button type="button" onClick=${() => next(false)}>${text('withoutAnswers')}</button></div>`}
+    ${decision(text('back'), back, text(saved.sale ? 'next' : 'save'))}
+  </form>`;
+}
