@@ -147,6 +147,7 @@ impl From<Verdict> for AdmissionResult {
             Verdict::Duplicate => AdmissionResult::Duplicate,
             Verdict::Annulled => AdmissionResult::Annulled,
             Verdict::WrongVenue
+            | Verdict::WrongProduct
             | Verdict::WrongDay
             | Verdict::OutsideWindow
             | Verdict::Void

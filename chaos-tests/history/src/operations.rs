@@ -26,8 +26,10 @@ impl OpKind {
             Operation::ImportVenue(_) | Operation::EditCatalogue(_) => OpKind::Import,
             Operation::ChangeSlot { .. } => OpKind::ChangeSlot,
             Operation::Rebook { .. } => OpKind::Rebook,
-            Operation::Admit(_) | Operation::LetIn(_) | Operation::Waive { .. } => OpKind::Admit,
-            Operation::MergeScans { .. } => OpKind::Merge,
+            Operation::Admit(_) | Operation::LetIn(_) | Operation::Waive { .. } | Operation::AdmitAt { .. } => {
+                OpKind::Admit
+            }
+            Operation::MergeScans { .. } | Operation::MergeScansAt { .. } => OpKind::Merge,
             Operation::Annul { .. }
             | Operation::SetSlots(_)
             | Operation::Expire { .. }

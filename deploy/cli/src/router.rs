@@ -228,9 +228,8 @@ impl RouterClient {
     }
 
     /// Issues a sign-in link. The response contains its code.
-    pub(crate) async fn create_link(&self, venue: &str, name: &str, role: &str) -> Result<Value, RouterError> {
+    pub(crate) async fn create_link(&self, venue: &str, link: String) -> Result<Value, RouterError> {
         let request = self.request(Method::POST, &format!("/v1/admin/venues/{venue}/sign-in-links"));
-        let link = serde_json::json!({ "name": name, "role": role }).to_string();
         send_request(request.header("content-type", "application/json").body(link)).await
     }
 

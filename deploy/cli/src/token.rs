@@ -62,7 +62,12 @@ pub(crate) async fn run(arguments: TokenArguments) -> Result<(), Failure> {
 async fn link(arguments: &TokenLinkArguments) -> Result<(), Failure> {
     let TokenLinkArguments { name, venue, role, .. } = arguments;
     let router = RouterClient::from_arguments(&arguments.router)?;
-    let issued = router.create_link(venue, name, role).await;
+    // Older routers refuse fields that they do not know.
+    let link = match (&arguments.product[..], &arguments.door) {
+        ([], None) => serde_json::json!({ "name": name, "role": role }),
+        (products, door) => serde_json::json!({ "name": name, "role": role, "products": products, "door": door }),
+    };
+    let issued = router.create_link(venue, link.to_string()).await;
     let mut issued = issued.map_err(|error| error.into_failure(&router, "creating the sign-in link"))?;
     let field = |name: &str| issued.get(name).and_then(Value::as_str).unwrap_or("-");
     let url = format!(

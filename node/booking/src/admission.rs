@@ -7,6 +7,7 @@
 //! online gates only one admits it. Two gates that are cut off from each other may both admit the same ticket; the
 //! later scan is then reported as a duplicate.
 
+use crate::catalogue::VenueDefinition;
 use crate::codec::wire::Wire;
 use crate::ids::{SlotRef, TicketId};
 use crate::outcome::TicketView;
@@ -57,6 +58,42 @@ pub struct Scan {
     pub at: Timestamp,
 }
 
+/// Where a gate stands, and which tickets it admits. The default is an entrance for all products.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
+pub struct Checkpoint {
+    /// Ids of the only products that it admits; empty for all.
+    pub products: Vec<String>,
+    /// Id of its door. `None` stands for the entrance of each product, which is its first door.
+    pub door: Option<String>,
+}
+
+impl Checkpoint {
+    /// Whether the gate has neither products nor a door.
+    #[must_use]
+    pub fn is_default(&self) -> bool {
+        self.products.is_empty() && self.door.is_none()
+    }
+
+    /// Whether tickets of a product may enter here. A product with doors passes only its own. A product without doors
+    /// passes any entrance, but an inner door only if the gate names the product.
+    #[must_use]
+    pub fn admits(&self, venue: &VenueDefinition, product: &str) -> bool {
+        let is_named = self.products.iter().any(|named| named == product);
+        if !is_named && !self.products.is_empty() {
+            return false;
+        }
+        let Some(door) = &self.door else { return true };
+        let product = venue.products.iter().find(|known| known.slug == product);
+        match product.filter(|product| !product.doors.is_empty()) {
+            Some(product) => product.doors.iter().any(|own| own.slug == *door),
+            None => {
+                let mut inner = venue.products.iter().flat_map(|other| other.doors.iter().skip(1));
+                is_named || inner.all(|inner| inner.slug != *door)
+            }
+        }
+    }
+}
+
 /// The verdict on a scan. The numbers are stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Wire)]
 #[repr(u8)]
@@ -85,6 +122,8 @@ pub enum Verdict {
     LetIn = 10,
     /// Admitted by staff although the ticket is for another time or day.
     Waived = 11,
+    /// The gate does not admit the ticket's product. The ticket stays valid.
+    WrongProduct = 160,
 }
 
 impl Verdict {
@@ -102,6 +141,7 @@ impl Verdict {
         Self::BuildingFull,
         Self::LetIn,
         Self::Waived,
+        Self::WrongProduct,
     ];
 
     /// The verdict's name in JSON responses, such as `accepted`.
@@ -120,6 +160,7 @@ impl Verdict {
             Self::BuildingFull => "building_full",
             Self::LetIn => "let_in",
             Self::Waived => "waived",
+            Self::WrongProduct => "wrong_product",
         }
     }
 
@@ -148,6 +189,9 @@ pub struct AdmissionView {
     pub at: Timestamp,
     /// The verdict on the scan.
     pub verdict: Verdict,
+    /// Id of the door, for an entry with a ticket whose product has doors.
+    #[wire(added = 160)]
+    pub door: Option<String>,
     /// For a duplicate: the earlier admission.
     pub first: Option<FirstAdmission>,
     /// What the ticket is for, if it belongs to the venue.

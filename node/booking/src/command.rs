@@ -2,7 +2,7 @@
 //! a command needs (ids, secrets, slots with their start in UTC) is part of the command, so applying it needs no input
 //! except the stored rows.
 
-use crate::admission::{Admit, Scan};
+use crate::admission::{Admit, Checkpoint, Scan};
 use crate::catalogue::VenueDefinition;
 use crate::codec::wire::Wire;
 use crate::goods::GoodRequest;
@@ -330,6 +330,24 @@ pub enum Operation {
         /// Time of the scan by the device's clock, if the gate was offline.
         scanned_at: Option<Timestamp>,
     },
+    /// Like [`Operation::Admit`] or [`Operation::Waive`], at a gate that has products or a door.
+    #[wire(160, since = V4)]
+    AdmitAt {
+        /// The scan.
+        admit: Box<Admit>,
+        /// The gate's products and door.
+        checkpoint: Box<Checkpoint>,
+        /// Whether staff let the visitor in, even if the building is full or the ticket is for another time.
+        let_in: bool,
+        /// Time of the scan by the device's clock, if the gate was offline.
+        scanned_at: Option<Timestamp>,
+    },
+    /// Like [`Operation::MergeScans`], from gates that have products or a door.
+    #[wire(161, since = V4)]
+    MergeScansAt {
+        /// The scans, in any order.
+        scans: Vec<(Scan, Checkpoint)>,
+    },
     /// Record how far a relay has delivered the venue's events, or change a subscription or a mail template.
     #[wire(41, since = V3)]
     Relay(Box<RelayCommand>),
@@ -418,9 +436,9 @@ impl Operation {
             Self::Cancel { .. } => "cancel",
             Self::Expire { .. } => "expire",
             Self::Rebook { .. } => "rebook",
-            Self::Admit(_) => "admit",
-            Self::LetIn(_) | Self::Waive { .. } => "let_in",
-            Self::MergeScans { .. } => "merge_scans",
+            Self::Admit(_) | Self::AdmitAt { let_in: false, .. } => "admit",
+            Self::LetIn(_) | Self::Waive { .. } | Self::AdmitAt { let_in: true, .. } => "let_in",
+            Self::MergeScans { .. } | Self::MergeScansAt { .. } => "merge_scans",
             Self::Annul { .. } => "annul",
             Self::AddTicketKey { .. } => "add_ticket_key",
             Self::RetireTicketKey { .. } => "retire_ticket_key",

@@ -2,13 +2,15 @@
 //! [`rotunda_booking::admission`] has the types.
 
 mod apply;
+mod doors;
 mod occupancy;
 mod read;
 mod rows;
+mod ticket;
 mod verdicts;
 mod views;
 
-pub(crate) use self::apply::{admit, annul, merge, waive};
+pub(crate) use self::apply::{admit, annul, check, merge, merge_at, waive};
 pub(crate) use self::read::{apply_scans, gate_bundle, ticket};
 pub(crate) use self::rows::footfall::{Footfall, FootfallId, ProductFootfall};
 pub(crate) use self::rows::void_tickets::{VoidId, VoidTickets};

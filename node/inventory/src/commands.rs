@@ -134,6 +134,16 @@ fn dispatch(transaction: &mut Transaction<'_>, command: &Command) -> Result<Deci
         Operation::LetIn(admit) => admission::admit(transaction, venue, admit, Occupancy::Overruled),
         Operation::Waive { admit, scanned_at } => admission::waive(transaction, venue, admit, *scanned_at),
         Operation::MergeScans { scans } => admission::merge(transaction, venue, scans),
+        Operation::AdmitAt {
+            admit,
+            checkpoint,
+            let_in,
+            scanned_at,
+        } => {
+            let overrule = if *let_in { Occupancy::Waived } else { Occupancy::Full };
+            admission::check(transaction, venue, admit, checkpoint, overrule, *scanned_at)
+        }
+        Operation::MergeScansAt { scans } => admission::merge_at(transaction, venue, scans),
         Operation::Annul { device, device_seq } => admission::annul(transaction, venue, device, *device_seq),
         Operation::AddTicketKey { seed, first_only } => ticket_key::add(transaction, venue, seed, *first_only),
         Operation::RetireTicketKey { key } => ticket_key::retire(transaction, venue, *key),

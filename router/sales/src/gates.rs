@@ -2,6 +2,7 @@
 //! building.
 
 pub(crate) mod admissions;
+pub mod doors;
 pub mod scanned_code;
 pub(crate) mod units;
 
@@ -22,6 +23,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use self::doors::GateDoor;
 use self::units::GateUnit;
 use crate::catalogue::venues::venue_catalogue;
 use crate::views::AsOf;
@@ -71,6 +73,10 @@ pub(crate) struct GateBundle<'a> {
     /// back need no scanned exit first.
     #[serde(skip_serializing_if = "Option::is_none")]
     exits_scanned: Option<bool>,
+    /// The doors of all products; missing if there are none. A product's first door is its entrance.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    doors: Vec<GateDoor<'a>>,
     /// The units of all products. A ticket without a unit tag, or with one that is not listed, is valid too, but its
     /// unit is unknown.
     units: Vec<GateUnit<'a>>,
@@ -102,9 +108,10 @@ pub(crate) struct Occupancy<'a> {
 /// are online. Offline, a gate admits the ticket of a QR code if all of this is true:
 /// - the code's signature is valid for the `key` line with the code's key number;
 /// - the ticket's venue number is that of the `venue` line;
-/// - the current time is within the code's window;
+/// - the current time is within the code's window, or the gate's door is valid all day;
+/// - the gate admits the product of the code's unit;
 /// - no `void` line of the ticket's booking has the ticket's number;
-/// - the gate has not already scanned the ticket itself.
+/// - the gate has not already scanned the ticket itself at this door.
 ///
 /// `GET /v1/venues/{venue}/ticket-keys` describes the bytes of a code.
 #[utoipa::path(
@@ -142,6 +149,7 @@ pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> 
         time_zone: &definition.time_zone,
         building_capacity: definition.building_capacity,
         exits_scanned: definition.exits_scanned,
+        doors: doors::all(definition, &mut localizer),
         units: units::all(definition, &mut localizer),
     };
     Ok(localizer.add_headers(query_json(answered.shard, answered.index, &bundle)))

@@ -4,6 +4,7 @@
 //! An order's *home* is its first museum, whose shard stores the order. Each of its bookings is a *leg*. See
 //! `rotunda_booking::orders`.
 
+mod bundle_dates;
 mod calendar;
 pub(crate) mod cancel;
 mod cancel_check;

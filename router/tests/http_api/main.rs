@@ -10,6 +10,7 @@ mod availability;
 mod availability_stream;
 mod browsers;
 mod contract;
+mod doors;
 mod fake_cluster;
 mod fake_relay;
 mod fake_sessions;

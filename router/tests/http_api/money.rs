@@ -1,6 +1,7 @@
 //! Money through the whole API: who may take it, that every amount can be paid, and that every debt can be settled.
 //! This file has what the stories share.
 
+mod bundles;
 mod cancellations;
 mod counters;
 mod owed;

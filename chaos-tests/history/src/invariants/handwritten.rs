@@ -365,6 +365,7 @@ fn scanned(view: &BookingView, device: &str, verdict: Verdict) -> (Operation, Ou
         direction: Direction::Entry,
         at: START,
         verdict,
+        door: None,
         first: None,
         admits: None,
         offset_minutes: 0,

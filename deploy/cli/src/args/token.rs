@@ -57,6 +57,12 @@ pub(crate) struct TokenLinkArguments {
     /// What the phone may do.
     #[arg(long, value_parser = ["gate", "counter"], default_value = "gate")]
     pub(crate) role: String,
+    /// Product that the gate admits; repeat for more [default: all products].
+    #[arg(long, value_name = "PRODUCT")]
+    pub(crate) product: Vec<String>,
+    /// Door at which the gate stands [default: the entrance].
+    #[arg(long, value_name = "DOOR")]
+    pub(crate) door: Option<String>,
     /// URL at which the phone reaches the routers, such as `https://tickets.example.org` [default: that of --router].
     #[arg(long, value_name = "URL", value_parser = site)]
     pub(crate) site: Option<String>,

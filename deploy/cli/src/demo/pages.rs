@@ -109,7 +109,8 @@ async fn link_path(
     deadline: Instant,
 ) -> Result<String, Failure> {
     loop {
-        match router.create_link(venue, name, role).await {
+        let link = serde_json::json!({ "name": name, "role": role });
+        match router.create_link(venue, link.to_string()).await {
             Ok(link) => return Ok(link.get("path").and_then(Value::as_str).unwrap_or_default().to_owned()),
             // A link whose response was lost expires unused.
             Err(error) if error.is_temporary() && Instant::now() < deadline => tokio::time::sleep(POLL).await,

@@ -5,24 +5,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rotunda_booking::admission::{
-    AdmissionView, Admit, Admits, Direction, MAX_GATE, MAX_MERGED, MAX_SCANS, Scan, Verdict,
+    AdmissionView, Admit, Checkpoint, Direction, MAX_GATE, MAX_MERGED, MAX_SCANS, Scan, Verdict,
 };
 use rotunda_booking::command::Rules;
-use rotunda_booking::ids::{TicketId, VenueNo};
-use rotunda_booking::outcome::{LineProblem, Outcome, Refusal, RefusalCode, TicketStatus};
-use rotunda_booking::time::{HOUR, ServiceDay, Timestamp};
+use rotunda_booking::ids::VenueNo;
+use rotunda_booking::outcome::{LineProblem, Outcome, Refusal, RefusalCode};
+use rotunda_booking::time::Timestamp;
 
-use super::occupancy;
-use super::rows::footfall::{Footfall, FootfallId, ProductFootfall};
-use super::rows::{DeviceScan, DeviceScanId, Passage, ScanHistory, TicketNo};
-use super::verdicts::{JudgedScan, Judgement, Occupancy, RecordedScan, TicketTerms, in_time};
-use crate::bookings::{Record, RecordId, day_of, slot_of, ticket_terms, views};
-use crate::catalogue::Catalogue;
-use crate::keys::Key;
+use super::doors::ScannedDoor;
+use super::rows::{DeviceScan, DeviceScanId, ScanHistory};
+use super::ticket::Ticket;
+use super::verdicts::{JudgedScan, Judgement, Occupancy, RecordedScan};
 use crate::machine::{CommandError, Transaction};
 use crate::outbox::{self, Event};
 use crate::rows::RowsError;
-use crate::values::damaged;
 
 /// An online check by a gate. `if_full` says what to record if the building is full: that the visitor has to wait, or
 /// that staff let them in.
@@ -32,7 +28,7 @@ pub(crate) fn admit(
     admit: &Admit,
     if_full: Occupancy,
 ) -> Result<Outcome, CommandError> {
-    check(transaction, venue, admit, if_full, None)
+    check(transaction, venue, admit, &Checkpoint::default(), if_full, None)
 }
 
 /// A scan whose visitor staff let in, even if the building is full or the ticket is for another time. `scanned_at` is
@@ -43,15 +39,23 @@ pub(crate) fn waive(
     admit: &Admit,
     scanned_at: Option<Timestamp>,
 ) -> Result<Outcome, CommandError> {
-    check(transaction, venue, admit, Occupancy::Waived, scanned_at)
+    check(
+        transaction,
+        venue,
+        admit,
+        &Checkpoint::default(),
+        Occupancy::Waived,
+        scanned_at,
+    )
 }
 
 /// Stores and judges one scan. `overrule` says which obstacles staff overrule: none (`Full`), a full building
 /// (`Overruled`), or the ticket's window too (`Waived`).
-fn check(
+pub(crate) fn check(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
     admit: &Admit,
+    checkpoint: &Checkpoint,
     overrule: Occupancy,
     scanned_at: Option<Timestamp>,
 ) -> Result<Outcome, CommandError> {
@@ -91,10 +95,13 @@ fn check(
         Some(at) => at,
         None => admission_time(transaction, ticket.as_ref())?,
     };
-    let occupancy = match &ticket {
-        Some(ticket) if transaction.rules >= Rules::V2 && admit.direction == Direction::Entry => {
+    let at_door = ticket
+        .as_ref()
+        .and_then(|ticket| ticket.at(&catalogue, checkpoint, admit.direction));
+    let occupancy = match &at_door {
+        Some((ticket, door)) if transaction.rules >= Rules::V2 && admit.direction == Direction::Entry => {
             match overrule {
-                Occupancy::Waived if ticket.is_outside_window(transaction, at)? => Occupancy::Waived,
+                Occupancy::Waived if ticket.is_outside_window(transaction, door, at)? => Occupancy::Waived,
                 // The offline gate has already decided, so the building's capacity no longer matters.
                 _ if scanned_at.is_some() => Occupancy::Free,
                 Occupancy::Waived => ticket.occupancy(transaction, &catalogue, Occupancy::Overruled)?,
@@ -103,7 +110,7 @@ fn check(
         }
         _ => Occupancy::Free,
     };
-    add(transaction, venue, ticket.as_ref(), admit, at, occupancy)?;
+    add(transaction, venue, at_door, admit, at, occupancy)?;
     Ok(Outcome::Admission(scan_view(
         transaction,
         venue,
@@ -131,20 +138,32 @@ pub(crate) fn merge(
     venue: VenueNo,
     scans: &[Scan],
 ) -> Result<Outcome, CommandError> {
+    let scans: Vec<_> = scans.iter().map(|scan| (scan.clone(), Checkpoint::default())).collect();
+    merge_at(transaction, venue, &scans)
+}
+
+/// Like [`merge`], with the products and the door of each scan's gate.
+pub(crate) fn merge_at(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    scans: &[(Scan, Checkpoint)],
+) -> Result<Outcome, CommandError> {
     let catalogue = transaction.known_catalogue(venue)?;
     if scans.len() > MAX_MERGED {
         let detail = format!("at most {MAX_MERGED} scans at once; send them in parts");
         return Err(Refusal::new(RefusalCode::TooLarge, detail).into());
     }
     check_batch(transaction, venue, scans)?;
-    for scan in scans {
+    for (scan, checkpoint) in scans {
         if matches!(device_seq_use(transaction, venue, &scan.admit)?, DeviceSeqUse::Unused) {
             let ticket = Ticket::find(transaction, &catalogue, venue, scan.admit.ticket)?;
             // The offline gate has already decided, so the building's capacity no longer matters.
             add(
                 transaction,
                 venue,
-                ticket.as_ref(),
+                ticket
+                    .as_ref()
+                    .and_then(|ticket| ticket.at(&catalogue, checkpoint, scan.admit.direction)),
                 &scan.admit,
                 scan.at,
                 Occupancy::Free,
@@ -155,14 +174,16 @@ pub(crate) fn merge(
     // earlier one into a duplicate.
     let mut views = Vec::with_capacity(scans.len());
     let mut tickets = BTreeMap::new();
-    for scan in scans {
+    for (scan, _) in scans {
         let ticket = Ticket::find(transaction, &catalogue, venue, scan.admit.ticket)?;
         views.push(scan_view(transaction, venue, ticket.as_ref(), &scan.admit, scan.at)?);
         if let Some(ticket) = ticket {
             tickets.insert(ticket.no, ticket);
         }
     }
-    let mut conflicts = Vec::new();
+    // Scans at another product's gate are in no history.
+    let misplaced = views.iter().filter(|view| view.verdict == Verdict::WrongProduct);
+    let mut conflicts: Vec<_> = misplaced.cloned().collect();
     for ticket in tickets.values() {
         let (judgement, scans) = ticket.judge(transaction)?;
         let refused = judgement.scans.iter().filter(|judged| !judged.verdict.is_accepted());
@@ -232,10 +253,14 @@ fn check_names(admit: &Admit) -> Result<(), Refusal> {
 }
 
 /// Refuses the whole batch if one of its scans cannot be merged.
-fn check_batch(transaction: &mut Transaction<'_>, venue: VenueNo, scans: &[Scan]) -> Result<(), CommandError> {
+fn check_batch(
+    transaction: &mut Transaction<'_>,
+    venue: VenueNo,
+    scans: &[(Scan, Checkpoint)],
+) -> Result<(), CommandError> {
     let mut seen: BTreeMap<(&str, u64), &Admit> = BTreeMap::new();
     let mut reused = Vec::new();
-    for (number, Scan { admit, .. }) in scans.iter().enumerate() {
+    for (number, (Scan { admit, .. }, _)) in scans.iter().enumerate() {
         check_names(admit)?;
         let before = seen.insert((&admit.device, admit.device_seq), admit);
         let differs = |before: &Admit| (before.ticket, before.direction) != (admit.ticket, admit.direction);
@@ -275,14 +300,14 @@ fn device_seq_use(transaction: &mut Transaction<'_>, venue: VenueNo, admit: &Adm
 fn add(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
-    ticket: Option<&Ticket>,
+    ticket: Option<(&Ticket, ScannedDoor)>,
     admit: &Admit,
     at: Timestamp,
     occupancy: Occupancy,
 ) -> Result<(), CommandError> {
-    // Whether the scan is in a ticket's history: there is such a ticket, with fewer than `MAX_SCANS` scans.
+    // Whether the scan is in a ticket's history: the gate admits such a ticket, which has fewer than `MAX_SCANS` scans.
     let mut counted = false;
-    if let Some(ticket) = ticket {
+    if let Some((ticket, door)) = ticket {
         let (before, _) = ticket.judge(transaction)?;
         ticket.change(transaction, |scans| {
             if scans.len() < MAX_SCANS {
@@ -290,6 +315,7 @@ fn add(
                 scans.push(RecordedScan {
                     device: admit.device.clone(),
                     device_seq: admit.device_seq,
+                    door,
                     gate: admit.gate.clone(),
                     direction: admit.direction,
                     at,
@@ -349,6 +375,7 @@ fn scan_view(
         direction: admit.direction,
         at,
         verdict,
+        door: None,
         first: None,
         admits: None,
         offset_minutes: 0,
@@ -364,167 +391,16 @@ fn scan_view(
     let (judgement, scans) = ticket.judge(transaction)?;
     Ok(match find_scan(&judgement, &scans, &admit.device, admit.device_seq) {
         Some(judged) => ticket.view(&scans, judged),
+        // Such a scan is not stored, so that trying the wrong gate never uses up a ticket.
+        None if transaction.rules >= Rules::V4 && scans.len() < MAX_SCANS => AdmissionView {
+            admits: Some(ticket.admits.clone()),
+            offset_minutes: ticket.admits.slot.offset_minutes,
+            ..unrecorded(Verdict::WrongProduct)
+        },
         // A scan beyond [`MAX_SCANS`] is not stored. It is reported as a duplicate, since the ticket has earlier scans.
         None => AdmissionView {
             admits: Some(ticket.admits.clone()),
             ..unrecorded(Verdict::Duplicate)
         },
     })
-}
-
-/// A ticket of the venue, with what is needed to judge its scans.
-struct Ticket {
-    no: TicketNo,
-    id: TicketId,
-    terms: TicketTerms,
-    admits: Admits,
-    product: u16,
-    day: ServiceDay,
-}
-
-impl Ticket {
-    /// Finds a ticket by its id. A wrong secret counts as an unknown ticket.
-    fn find(
-        transaction: &mut Transaction<'_>,
-        catalogue: &Catalogue,
-        venue: VenueNo,
-        id: TicketId,
-    ) -> Result<Option<Self>, RowsError> {
-        if id.venue != venue {
-            return Ok(None);
-        }
-        let record = RecordId { venue, seq: id.seq };
-        let Some(Record::Booking(booking)) = transaction.record(record)? else {
-            return Ok(None);
-        };
-        let Some((view, line)) = views::ticket(&catalogue.row, id, booking) else {
-            return Ok(None);
-        };
-        let line = *line;
-        let slot = transaction.slot(slot_of(venue, &line))?;
-        Ok(Some(Self {
-            no: id.into(),
-            id,
-            terms: ticket_terms(catalogue, &line, slot.as_ref(), view.status == TicketStatus::Void),
-            admits: views::admits(catalogue, &line, view),
-            product: line.product,
-            day: day_of(&line, slot.as_ref()),
-        }))
-    }
-
-    /// Judges the ticket's scans so far, and returns them too.
-    fn judge(&self, transaction: &mut Transaction<'_>) -> Result<(Judgement, Vec<RecordedScan>), RowsError> {
-        let history = transaction.row::<ScanHistory>(self.no)?;
-        Ok(history.map_or_else(Default::default, |history| {
-            (history.judge(self.terms.void), history.scans.clone())
-        }))
-    }
-
-    /// Changes the ticket's scans, and updates the footfall (the counts of entries and exits by hour) accordingly.
-    fn change(
-        &self,
-        transaction: &mut Transaction<'_>,
-        change: impl FnOnce(&mut Vec<RecordedScan>),
-    ) -> Result<(), RowsError> {
-        let history = transaction.row_mut::<ScanHistory>(self.no)?;
-        let history = history.get_or_insert_with(|| ScanHistory::none(self.terms));
-        let before = std::mem::take(&mut history.passages);
-        change(&mut history.scans);
-        let judgement = history.judge(self.terms.void);
-        history.passages = self.passages(&judgement, &history.scans);
-        let after = history.passages.clone();
-        for passage in before {
-            self.count(transaction, passage, u32::checked_sub)?;
-        }
-        for passage in after {
-            self.count(transaction, passage, u32::checked_add)?;
-        }
-        Ok(())
-    }
-
-    /// The entries and exits that the accepted scans prove.
-    fn passages(&self, judgement: &Judgement, scans: &[RecordedScan]) -> Vec<Passage> {
-        let mut passages: Vec<Passage> = Vec::new();
-        for judged in judgement.accepted() {
-            let scan = &scans[judged.position];
-            let passage = Passage {
-                day: self.day,
-                hour: scan.at.0.div_euclid(HOUR),
-                direction: scan.direction,
-                new: scan.direction == Direction::Entry && passages.is_empty(),
-            };
-            // Without scanners at the exit, a second entry implies an exit in between.
-            if passages.last().is_some_and(|last| last.direction == Direction::Entry)
-                && scan.direction == Direction::Entry
-            {
-                passages.push(Passage {
-                    direction: Direction::Exit,
-                    ..passage
-                });
-            }
-            passages.push(passage);
-        }
-        passages
-    }
-
-    /// Whether a first entry at this time would be refused as too early or too late. A returning visitor may be later,
-    /// but the result is stored and must not depend on other scans: they arrive in any order, and may be annulled.
-    fn is_outside_window(&self, transaction: &mut Transaction<'_>, at: Timestamp) -> Result<bool, RowsError> {
-        let history = transaction.row::<ScanHistory>(self.no)?;
-        let terms = history.map_or(self.terms, |history| history.terms(self.terms.void));
-        Ok(in_time(terms, at, false) != Verdict::Accepted)
-    }
-
-    /// Whether the building has room for the ticket's visitor; returns `if_full` if it has none.
-    fn occupancy(
-        &self,
-        transaction: &mut Transaction<'_>,
-        catalogue: &Catalogue,
-        if_full: Occupancy,
-    ) -> Result<Occupancy, RowsError> {
-        if self.judge(transaction)?.0.inside {
-            return Ok(Occupancy::Free); // The visitor is counted already.
-        }
-        occupancy::check(transaction, self.no.venue, catalogue, self.day, if_full)
-    }
-
-    /// Adds a passage to the footfall of its hour, or removes it: `change` adds to a count or subtracts from it.
-    fn count(
-        &self,
-        transaction: &mut Transaction<'_>,
-        passage: Passage,
-        change: fn(u32, u32) -> Option<u32>,
-    ) -> Result<(), RowsError> {
-        let hour = FootfallId {
-            venue: self.no.venue,
-            day: passage.day,
-            hour: passage.hour,
-        };
-        let row = transaction.row_mut::<Footfall>(hour)?.get_or_insert_default();
-        let found = row.0.binary_search_by_key(&self.product, |footfall| footfall.product);
-        let position = found.unwrap_or_else(|position| {
-            row.0.insert(position, ProductFootfall::zero(self.product));
-            position
-        });
-        let footfall = &mut row.0[position];
-        let entry = passage.direction == Direction::Entry;
-        let counts = [
-            (&mut footfall.entered, entry),
-            (&mut footfall.left, !entry),
-            (&mut footfall.visitors, passage.new),
-        ];
-        for (count, _) in counts.into_iter().filter(|(_, is_affected)| *is_affected) {
-            *count = change(*count, 1).ok_or_else(|| {
-                let key = Key::footfall(hour.venue, hour.day, hour.hour);
-                damaged(&key, "the counts of entries and exits do not add up".to_owned())
-            })?;
-        }
-        row.0
-            .retain(|footfall| *footfall != ProductFootfall::zero(footfall.product));
-        Ok(())
-    }
-
-    fn view(&self, scans: &[RecordedScan], judged: JudgedScan) -> AdmissionView {
-        super::views::admission(self.id, Some(self.admits.clone()), scans, judged)
-    }
 }

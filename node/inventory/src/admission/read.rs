@@ -14,7 +14,7 @@ use rotunda_booking::time::{ServiceDay, Timestamp};
 
 use super::rows::void_tickets::VoidTickets;
 use super::rows::{ScanHistory, TicketNo};
-use super::verdicts;
+use super::{doors, verdicts};
 use crate::bookings::{Booking, Record, RecordId, slot_of, ticket_terms, views};
 use crate::catalogue::{Catalogue, VenueRow, read_catalogue};
 use crate::keys::{self, Key};
@@ -46,6 +46,7 @@ pub(crate) fn ticket(rows: &dyn ReadRows, id: TicketId) -> Result<Option<Answer>
     let scans = history.map(|history| history.scans).unwrap_or_default();
     let judgement = verdicts::judge(terms, &scans);
     view.status = verdicts::status(terms, &judgement, time);
+    doors::extend_validity(&mut view, catalogue.product_of(line.product), time);
     let ticket_keys = read_row::<TicketKeys>(rows, venue)?.unwrap_or_default();
     let payload = ticket_keys.signing().filter(|_| !void).map(|key| {
         let claims = Claims {
@@ -119,6 +120,7 @@ pub(crate) fn apply_scans(
             Some(scans) => verdicts::status(scans.terms(void), &scans.judge(void), time),
             None => verdicts::status(ticket_terms(catalogue, line, slot, void), &Default::default(), time),
         };
+        doors::extend_validity(ticket, catalogue.product_of(line.product), time);
     }
     let was_admitted = |status| {
         matches!(

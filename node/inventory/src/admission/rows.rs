@@ -9,6 +9,7 @@ use rotunda_booking::codec::wire::{Layout, Reader, Wire, Writer};
 use rotunda_booking::ids::{TicketId, VenueNo};
 use rotunda_booking::time::{ServiceDay, Timestamp};
 
+use super::doors::ScannedDoor;
 use super::verdicts::{Judgement, Occupancy, RecordedScan, TicketTerms, judge};
 use crate::keys::Key;
 use crate::values::{ROW_VERSION_2, Row, name_digest};
@@ -90,6 +91,9 @@ impl Wire for ScanHistory {
     }
 }
 
+/// Tag of the added field [`RecordedScan::door`].
+const DOOR: u8 = 160;
+
 /// Encodes all fields except `occupancy`, which the second layout of a [`ScanHistory`] appends for all scans.
 impl Wire for RecordedScan {
     const LAYOUT: &'static Layout = &Layout::Handwritten("RecordedScan");
@@ -97,6 +101,7 @@ impl Wire for RecordedScan {
     fn write(&self, writer: &mut Writer) {
         writer.put(&self.device);
         writer.put(&self.device_seq);
+        writer.put_added(DOOR, &self.door);
         writer.put(&self.gate);
         writer.put(&self.direction);
         writer.put(&self.at);
@@ -106,6 +111,7 @@ impl Wire for RecordedScan {
         Ok(Self {
             device: reader.take()?,
             device_seq: reader.take()?,
+            door: reader.take_added::<ScannedDoor>(DOOR)?,
             gate: reader.take()?,
             direction: reader.take()?,
             at: reader.take()?,

@@ -4,13 +4,16 @@
 use rotunda_booking::admission::{Direction, Verdict};
 use rotunda_booking::codec::wire::Wire;
 use rotunda_booking::outcome::TicketStatus;
-use rotunda_booking::time::{HOUR, Timestamp};
+use rotunda_booking::time::{DAY, HOUR, Timestamp};
+
+use super::doors::ScannedDoor;
 
 /// A scan in a ticket's history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RecordedScan {
     pub(crate) device: String,
     pub(crate) device_seq: u64,
+    pub(crate) door: ScannedDoor,
     pub(crate) gate: String,
     pub(crate) direction: Direction,
     /// Time of the scan as received. Only the sort order in [`judge`] uses an adjusted time.
@@ -63,6 +66,8 @@ pub(crate) struct JudgedScan {
     pub(crate) verdict: Verdict,
     /// For a duplicate: index of the earlier admission.
     pub(crate) duplicate_of: Option<usize>,
+    /// Whether the visitor was inside already, and came to a further door. The building does not count that entry.
+    pub(crate) stays_inside: bool,
 }
 
 /// The result of judging a ticket's scans.
@@ -86,19 +91,29 @@ impl Judgement {
 /// Judges all scans of a ticket. The verdicts do not depend on the order of `scans`.
 pub(crate) fn judge(terms: TicketTerms, scans: &[RecordedScan]) -> Judgement {
     let mut order: Vec<usize> = (0..scans.len()).collect();
-    // After a waiver there are passages outside the window, and their order matters.
-    let is_waived = scans.iter().any(|scan| scan.occupancy == Occupancy::Waived);
+    // After a waiver, or at a door that admits all day, there are passages outside the window, and their order matters.
+    let keeps_times = scans
+        .iter()
+        .any(|scan| scan.occupancy == Occupancy::Waived || scan.door.midnight.is_some());
     order.sort_by_key(|position| {
         let scan = &scans[*position];
         // If a device's clock is far off, its scans are sorted as if made between the start of the ticket's window and
         // [`SAME_DAY`] after its end, so that they do not all come first or last.
-        let at = if is_waived { scan.at } else { clamped(terms, scan.at) };
+        let at = if keeps_times { scan.at } else { clamped(terms, scan.at) };
         (at, &scan.device, scan.device_seq)
     });
     let mut judgement = Judgement::default();
-    let mut entered_by = None;
     for position in order {
         let scan = &scans[position];
+        let is_entry_here =
+            |earlier: &usize| scans[*earlier].direction == Direction::Entry && scans[*earlier].door.is(&scan.door);
+        let entered_by = judgement
+            .accepted()
+            .map(|judged| judged.position)
+            .filter(is_entry_here)
+            .last();
+        let may_return = terms.re_entry && !scan.door.is_inner && (!judgement.inside || terms.exits_unscanned);
+        let stays_inside = scan.direction == Direction::Entry && judgement.inside && entered_by.is_none();
         let (verdict, duplicate_of) = match scan.direction {
             _ if scan.annulled => (Verdict::Annulled, None),
             _ if terms.void => (Verdict::Void, None),
@@ -107,18 +122,15 @@ pub(crate) fn judge(terms: TicketTerms, scans: &[RecordedScan]) -> Judgement {
                 (Verdict::Accepted, None)
             }
             Direction::Exit => (Verdict::NotInside, None),
-            Direction::Entry if judgement.inside && !terms.exits_unscanned => (Verdict::Duplicate, entered_by),
-            Direction::Entry if judgement.admitted && !terms.re_entry => (Verdict::Duplicate, entered_by),
+            Direction::Entry if entered_by.is_some() && !may_return => (Verdict::Duplicate, entered_by),
             Direction::Entry if scan.occupancy == Occupancy::Waived => {
                 (judgement.inside, judgement.admitted) = (true, true);
-                entered_by = Some(position);
                 (Verdict::Waived, None)
             }
-            Direction::Entry => match in_time(terms, scan.at, judgement.admitted) {
+            Direction::Entry => match in_time(terms, &scan.door, scan.at, entered_by.is_some()) {
                 Verdict::Accepted if scan.occupancy == Occupancy::Full => (Verdict::BuildingFull, None),
                 Verdict::Accepted => {
                     (judgement.inside, judgement.admitted) = (true, true);
-                    entered_by = Some(position);
                     let overruled = scan.occupancy == Occupancy::Overruled;
                     (if overruled { Verdict::LetIn } else { Verdict::Accepted }, None)
                 }
@@ -129,14 +141,23 @@ pub(crate) fn judge(terms: TicketTerms, scans: &[RecordedScan]) -> Judgement {
             position,
             verdict,
             duplicate_of,
+            stays_inside,
         });
     }
     judgement
 }
 
 /// Whether an entry at this time is within the ticket's window. Returning visitors may be later, by up to [`SAME_DAY`].
-pub(crate) fn in_time(terms: TicketTerms, at: Timestamp, comes_back: bool) -> Verdict {
+pub(crate) fn in_time(terms: TicketTerms, door: &ScannedDoor, at: Timestamp, comes_back: bool) -> Verdict {
     let TicketTerms { from, until, .. } = terms;
+    if let Some(midnight) = door.midnight {
+        let is_in_time = (midnight.0..midnight.0.saturating_add(DAY)).contains(&at.0) || (from..=until).contains(&at);
+        return if is_in_time {
+            Verdict::Accepted
+        } else {
+            Verdict::WrongDay
+        };
+    }
     if at.0 < from.0.saturating_sub(SAME_DAY) || at.0 > until.0.saturating_add(SAME_DAY) {
         Verdict::WrongDay
     } else if at < from || (at > until && !comes_back) {

@@ -21,6 +21,7 @@ pub(crate) fn admission(
         direction: scan.direction,
         at: scan.at,
         verdict: judged.verdict,
+        door: scan.door.id.clone(),
         first: judged
             .duplicate_of
             .and_then(|earlier| scans.get(earlier))

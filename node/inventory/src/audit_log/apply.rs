@@ -135,6 +135,8 @@ fn about(slug: &str, command: &Command, outcome: &Outcome) -> String {
         Operation::Voucher(voucher) => about_voucher(voucher, outcome),
         Operation::Relay(relay) => about_relay(command.venue, relay, outcome),
         Operation::Admit(admit) | Operation::LetIn(admit) | Operation::Waive { admit, .. } => ticket(&admit.ticket),
+        Operation::AdmitAt { admit, .. } => ticket(&admit.ticket),
+        Operation::MergeScansAt { scans } => format!("{} scans", scans.len()),
         Operation::MergeScans { scans } => format!("{} scans", scans.len()),
         Operation::Annul { device, device_seq } => format!("{device}/{device_seq}"),
         Operation::AddTicketKey { .. } => match outcome {

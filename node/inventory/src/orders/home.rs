@@ -50,11 +50,10 @@ pub(super) fn place(
     let bundle = bundles
         .iter()
         .find(|bundle| Some(&bundle.slug) == order.places.bundle.as_ref());
-    if let Some(bundle) = bundle.filter(|bundle| bundle.legs.len() != venues.len()) {
-        let detail = format!(
-            "the bundle has {} museums, and its price is for all of them; order places at each",
-            bundle.legs.len()
-        );
+    let museums = bundle.map(|bundle| bundle.legs.iter().map(|(id, _)| id).collect::<BTreeSet<_>>().len());
+    if let Some(museums) = museums.filter(|museums| *museums != venues.len()) {
+        let detail =
+            format!("the bundle has {museums} museums, and its price is for all of them; order places at each");
         return Err(Refusal::new(RefusalCode::UnknownBundle, detail).into());
     }
     if let Some(contact) = &order.contact {
@@ -102,7 +101,11 @@ pub(super) fn place(
         held_fees: Vec::new(),
         held_lines: Vec::new(),
     });
-    let bundled = order.places.hold.lines.iter().filter(|_| bundle.is_some());
+    // Each product of a bundle has the same units.
+    let lines = &order.places.hold.lines;
+    let bundled = lines
+        .iter()
+        .filter(|line| bundle.is_some() && line.slot.product == lines[0].slot.product);
     let record = OrderRecord {
         secret: order.secret,
         channel: order.places.hold.channel,

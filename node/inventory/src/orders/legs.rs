@@ -118,18 +118,22 @@ fn unbundle(
             "the museums of the bundle have several currencies, and an order has one; book them separately",
         ));
     }
-    let leg = bundle.legs.iter().position(|(slug, _)| *slug == venue.slug);
-    let leg = leg.ok_or_else(|| unknown("the venue does not take part in the bundle"))?;
+    let own = bundle.legs.iter().filter(|(slug, _)| *slug == venue.slug);
+    let products: Vec<&str> = own.map(|(_, product)| product.as_str()).collect();
+    if products.is_empty() {
+        return Err(unknown("the venue does not take part in the bundle"));
+    }
     let mut lines = Vec::with_capacity(hold.lines.len());
     let mut prices = Vec::with_capacity(hold.lines.len());
     for line in &hold.lines {
-        if line.slot.product != bundle.legs[leg].1 {
+        let is_leg = |(slug, product): &(String, String)| *slug == venue.slug && *product == line.slot.product;
+        let Some(leg) = bundle.legs.iter().position(is_leg) else {
             let detail = format!(
                 "the bundle has the product {} of this museum; choose one of its slots",
-                bundle.legs[leg].1
+                products.join(" and the product ")
             );
             return Err(Refusal::new(RefusalCode::UnknownProduct, detail));
-        }
+        };
         let unit = bundle.units.iter().find(|unit| unit.slug == line.unit).ok_or_else(|| {
             let detail = format!(
                 "the bundle has no unit {}; see its units in the venue's catalogue",
@@ -142,6 +146,17 @@ fn unbundle(
             ..line.clone()
         });
         prices.push(unit.shares[leg]);
+    }
+    let visitors = |product: &str| -> Vec<_> {
+        let lines = hold.lines.iter().filter(|line| line.slot.product == product);
+        lines.map(|line| (&line.unit, line.quantity)).collect()
+    };
+    if products.windows(2).any(|pair| visitors(pair[0]) != visitors(pair[1])) {
+        let detail = format!(
+            "the price of the bundle is for {} together; choose a slot of each",
+            products.join(" and ")
+        );
+        return Err(Refusal::new(RefusalCode::UnknownProduct, detail));
     }
     let request = HoldRequest { lines, ..hold.clone() };
     Ok((request, prices))

@@ -213,7 +213,12 @@ fn check_footfall(rows: &MapRows) {
             .passages
             .iter()
             .filter(|passage| passage.direction == Direction::Entry);
-        assert!(scans.re_entry || entries.count() <= 1, "admitted twice: {scans:?}");
+        let entry_scans = scans.scans.iter().filter(|scan| scan.direction == Direction::Entry);
+        let doors: std::collections::BTreeSet<_> = entry_scans.map(|scan| &scan.door.id).collect();
+        assert!(
+            scans.re_entry || entries.count() <= doors.len(),
+            "admitted twice: {scans:?}"
+        );
         let mut sorted: Vec<_> = scans.scans.iter().map(|scan| (&scan.device, scan.device_seq)).collect();
         sorted.sort_unstable();
         assert!(

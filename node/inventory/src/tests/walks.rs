@@ -7,6 +7,7 @@ mod batches;
 mod checks;
 mod commands;
 mod commerce;
+mod doors;
 mod museum;
 mod orders;
 mod relays;

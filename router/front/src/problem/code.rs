@@ -234,6 +234,9 @@ codes! {
     UnknownBundle "unknown_bundle" 404 ClientError false "No such bundle"
         "No venue sells a bundle with this id, or its venues have several currencies."
         "Use a bundle id from GET /v1/bundles, or book the venues separately.";
+    OutsideBundleDates "outside_bundle_dates" 422 ClientError false "The bundle is not valid on these days"
+        "The visits are further apart than the bundle's `within_days`, or the first one is not on its `dates`."
+        "Choose other slots, or book the visits separately.";
     UnknownVoucher "unknown_voucher" 404 ClientError false "No such gift card or promo code"
         "No gift card or promo code of the museums' network has this code or number."
         "Check the code.";

@@ -11,7 +11,7 @@ use axum::body::Bytes;
 use axum::response::Response;
 use futures::{StreamExt, TryStreamExt, stream};
 use http::StatusCode;
-use rotunda_booking::admission::{Admit, Direction, MAX_GATE, MAX_MERGED, Scan};
+use rotunda_booking::admission::{Admit, Checkpoint, Direction, MAX_GATE, MAX_MERGED, Scan};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::{CommandKey, VenueNo};
 use rotunda_booking::outcome::{Outcome, RefusalCode};
@@ -26,6 +26,7 @@ use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
 use self::response::rejected_scan;
+use super::doors::{self, Known};
 use super::scanned_code::{ScannedCode, identify};
 
 pub(crate) use self::response::Admission;
@@ -75,6 +76,12 @@ pub(crate) struct AdmitRequest {
     /// Direction of the visitor. Default: `entry`.
     #[serde(default)]
     direction: DirectionName,
+    /// Ids of the only products that the gate admits. Default: all. Needs cluster version 8.
+    #[serde(default)]
+    products: Vec<String>,
+    /// Id of the gate's door. Default: the entrance, which is the first door of each product. A product without doors
+    /// passes an inner door only if `products` names it. Needs cluster version 8.
+    door: Option<String>,
     /// Admit the visitor although the building is full or, from cluster version 7 on, the ticket is for another time or
     /// day. This is a new scan with the next `device_seq`, and it is recorded in the venue's audit log.
     #[serde(default)]
@@ -107,6 +114,11 @@ pub(crate) struct OfflineScan {
     /// Direction of the visitor. Default: `entry`.
     #[serde(default)]
     direction: DirectionName,
+    /// Ids of the only products that the gate admitted. Default: all.
+    #[serde(default)]
+    products: Vec<String>,
+    /// Id of the gate's door. Default: the entrance.
+    door: Option<String>,
     /// When the ticket was scanned, by the device's clock.
     #[schema(format = DateTime)]
     scanned_at: String,
@@ -168,6 +180,11 @@ pub(crate) async fn admit(call: Call, bytes: Bytes) -> Result<Response, Problem>
             Problem::new(Code::InvalidBody, "The name of the gate or of its device is invalid.").issues(vec![issue]),
         );
     }
+    let checkpoint = Checkpoint {
+        products: request.products,
+        door: request.door,
+    };
+    doors::check(&call, &venue, &checkpoint, Known::Any).await?;
     let ticket = match identify(&call, &venue, &request.ticket).await? {
         ScannedCode::Ticket(ticket) => ticket,
         ScannedCode::Invalid(reason) => {
@@ -183,15 +200,7 @@ pub(crate) async fn admit(call: Call, bytes: Bytes) -> Result<Response, Problem>
         device_seq: request.device_seq,
         direction: request.direction.into(),
     };
-    let operation = match request.let_in {
-        false => Operation::Admit,
-        true if has_waivers(&call)? => |admit| Operation::Waive {
-            admit,
-            scanned_at: None,
-        },
-        true => Operation::LetIn,
-    };
-    let command = scan_command(&call, venue.number, admit, request.let_in, operation);
+    let command = scan_command(&call, venue.number, admit, checkpoint, request.let_in, None)?;
     let applied = call
         .apply(&command, "/v1/admissions", |_, _| "/ticket".to_owned())
         .await;
@@ -234,7 +243,12 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
     let mut positions = Vec::with_capacity(sent.len());
     let mut rejected = Vec::new();
     let mut overrides = Vec::new();
-    for (n, scan) in sent.into_iter().enumerate() {
+    for (n, mut scan) in sent.into_iter().enumerate() {
+        let checkpoint = Checkpoint {
+            products: std::mem::take(&mut scan.products),
+            door: scan.door.take(),
+        };
+        issues.extend(doors::check_size(&format!("/scans/{n}"), &checkpoint));
         if let Some(issue) = check_names(&format!("/scans/{n}"), &scan.gate, &scan.device) {
             issues.push(issue);
             continue;
@@ -259,8 +273,8 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
                     },
                     at,
                 };
-                overrides.extend(scan.let_in.then(|| stored.clone()));
-                scans.push(stored);
+                overrides.extend(scan.let_in.then(|| (stored.clone(), checkpoint.clone())));
+                scans.push((stored, checkpoint));
             }
             ScannedCode::Invalid(reason) => rejected.push((n, reason, scan)),
         }
@@ -273,6 +287,7 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
         )
         .issues(issues));
     }
+    let operation = merge_operation(&call, scans)?;
     if has_waivers(&call)? {
         store_overrides(&call, venue.number, overrides).await?;
     }
@@ -282,7 +297,7 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
         fingerprint: 0,
         venue: venue.number,
         actor: None,
-        operation: Operation::MergeScans { scans },
+        operation,
     };
     let pointer_of = |code, line: u16| {
         let n = positions.get(usize::from(line)).copied().unwrap_or_default();
@@ -353,12 +368,21 @@ fn has_waivers(call: &Call) -> Result<bool, Problem> {
     Ok(call.shard_map()?.cluster_version() >= WAIVERS)
 }
 
+/// An upload, in the form of the first release unless a gate has products or a door.
+fn merge_operation(call: &Call, scans: Vec<(Scan, Checkpoint)>) -> Result<Operation, Problem> {
+    if scans.iter().all(|(_, checkpoint)| checkpoint.is_default()) {
+        let scans = scans.into_iter().map(|(scan, _)| scan).collect();
+        return Ok(Operation::MergeScans { scans });
+    }
+    doors::check_version(call)?;
+    Ok(Operation::MergeScansAt { scans })
+}
+
 /// Stores the offline scans whose visitors staff let in. Each is a command of its own, and so a line in the audit log.
 /// Refusals are ignored: merging the whole batch afterwards reports them, and the results of these scans.
-async fn store_overrides(call: &Call, venue: VenueNo, scans: Vec<Scan>) -> Result<(), Problem> {
-    let store = |Scan { admit, at }| async move {
-        let scanned_at = Some(at);
-        let command = scan_command(call, venue, admit, true, |admit| Operation::Waive { admit, scanned_at });
+async fn store_overrides(call: &Call, venue: VenueNo, scans: Vec<(Scan, Checkpoint)>) -> Result<(), Problem> {
+    let store = |(Scan { admit, at }, checkpoint)| async move {
+        let command = scan_command(call, venue, admit, checkpoint, true, Some(at))?;
         call.submit(&command).await.map(drop)
     };
     let stored = stream::iter(scans).map(store).buffered(CONCURRENT_OVERRIDES);
@@ -371,9 +395,10 @@ fn scan_command(
     call: &Call,
     venue: VenueNo,
     admit: Admit,
+    checkpoint: Checkpoint,
     let_in: bool,
-    operation: impl FnOnce(Admit) -> Operation,
-) -> Command {
+    scanned_at: Option<Timestamp>,
+) -> Result<Command, Problem> {
     let mut fingerprint = Fingerprint::of("admit");
     fingerprint
         .text(&admit.ticket.to_string())
@@ -381,14 +406,27 @@ fn scan_command(
     if let_in {
         fingerprint.text("let in");
     }
-    Command {
+    if let Some(door) = &checkpoint.door {
+        fingerprint.text("door").text(door);
+    }
+    Ok(Command {
         key: Some(scan_key(venue, &admit.device, admit.device_seq)),
         fingerprint: fingerprint.hash64(),
         venue,
         // The scans of gates are not audited, but every override is.
         actor: let_in.then(|| call.token_actor()).flatten(),
-        operation: operation(admit),
-    }
+        operation: match let_in {
+            _ if !checkpoint.is_default() => Operation::AdmitAt {
+                admit: Box::new(admit),
+                checkpoint: Box::new(checkpoint),
+                let_in,
+                scanned_at,
+            },
+            false => Operation::Admit(admit),
+            true if has_waivers(call)? => Operation::Waive { admit, scanned_at },
+            true => Operation::LetIn(admit),
+        },
+    })
 }
 
 /// The idempotency key of a scan. A cryptographic digest, so that nobody can construct two scans with the same key.

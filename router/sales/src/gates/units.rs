@@ -21,6 +21,10 @@ pub(crate) struct GateUnit<'a> {
     product_name: &'a str,
     /// Whether visitors may leave and come back.
     re_entry: bool,
+    /// True if the product's tickets bear a name, which only an online scan returns.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    named: bool,
     /// Unit id.
     #[schema(example = "student")]
     unit: &'a str,
@@ -88,6 +92,7 @@ pub(super) fn all<'a>(venue: &'a VenueDefinition, localizer: &mut Localizer) -> 
                 product: &product.slug,
                 product_name,
                 re_entry: product.re_entry,
+                named: product.form.names.is_some(),
                 unit: &unit.slug,
                 details: UnitDetails::of(venue, unit, localizer),
             });

@@ -1,9 +1,11 @@
 //! Asks all museums of an order whether they would cancel, before the order records a cancellation. So a refused
 //! request changes nothing at any of them.
 
+use std::collections::BTreeMap;
+
 use futures::future::try_join_all;
 use rotunda_booking::orders::{CancellationCheck, LegReplyView, LegStep, OrderStatus, OrderView};
-use rotunda_booking::outcome::{BookingStatus, BookingView, Outcome, Refusal, RefusalCode};
+use rotunda_booking::outcome::{BookingStatus, Outcome, Refusal, RefusalCode};
 use rotunda_front::call::{Call, unexpected_outcome};
 use rotunda_front::problem::Problem;
 
@@ -69,7 +71,7 @@ pub(super) async fn check(
     }
 }
 
-/// The price of a bundle is for all its museums, so a buyer cancels the same visitors at each that has places left.
+/// The price of a bundle is for all its visits, so a buyer cancels the same visitors for each that has places left.
 pub(super) async fn refusal_to_split_bundle(
     call: &Call,
     order: &OrderView,
@@ -78,17 +80,21 @@ pub(super) async fn refusal_to_split_bundle(
     if order.order.bundle.is_none() || call.caller.role().is_staff() {
         return Ok(None);
     }
-    // For each remaining line of a leg: whether the request cancels it.
-    let selection = |(index, booking): (u16, BookingView)| -> Vec<bool> {
+    // For each remaining line of a museum's product: whether the request cancels it.
+    let mut selections: BTreeMap<(u16, String), Vec<bool>> = BTreeMap::new();
+    for (index, booking) in (0u16..).zip(read_legs(call, order).await?) {
         let named = legs.iter().find(|(leg, _)| *leg == index).map(|(_, lines)| lines);
-        let remaining = (0u16..).zip(&booking.lines);
-        let remaining = remaining.filter(|(_, line)| !line.cancelled && booking.status != BookingStatus::Cancelled);
-        remaining
-            .map(|(line, _)| named.is_some_and(|lines| lines.is_empty() || lines.contains(&line)))
-            .collect()
-    };
-    let selections = (0u16..).zip(read_legs(call, order).await?).map(selection);
-    let selections: Vec<Vec<bool>> = selections.filter(|selection| !selection.is_empty()).collect();
+        for (number, line) in (0u16..).zip(booking.lines) {
+            if !line.cancelled && booking.status != BookingStatus::Cancelled {
+                let is_selected = named.is_some_and(|lines| lines.is_empty() || lines.contains(&number));
+                selections
+                    .entry((index, line.slot.product))
+                    .or_default()
+                    .push(is_selected);
+            }
+        }
+    }
+    let selections: Vec<Vec<bool>> = selections.into_values().collect();
     let has = |value| selections.iter().flatten().any(|selected| *selected == value);
     let is_split = has(true) && has(false) && selections.windows(2).any(|pair| pair[0] != pair[1]);
     let detail = "the price of a bundle is for all its museums; cancel the same tickets at each, or ask the museum";

@@ -1,6 +1,8 @@
 //! Exchanges the places of an order at one museum for others there. If the new places cost more, the buyer pays the
 //! difference first.
 
+use std::collections::BTreeSet;
+
 use axum::body::Bytes;
 use axum::response::Response;
 use http::StatusCode;
@@ -24,16 +26,20 @@ use super::{apply, cluster_problem, find, read, read_leg, report, respond, respo
 use crate::bookings::{HoldLine, fingerprint_line, line_field, line_requests, too_many_held_places};
 use crate::views::Money;
 
-/// The new places at one museum: exactly one of `slot` and `lines`.
+/// The new places at one museum: exactly one of `slot`, `slots` and `lines`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RebookOrder {
     /// Venue id of the museum. Default: the only one of the order.
     #[schema(example = "lisbon-tides")]
     venue: Option<String>,
-    /// Move all places at this museum to this slot. The tickets of a bundle keep their price.
+    /// Move all places at this museum to this slot. The tickets of a bundle keep their price. If a bundle has
+    /// several products at this museum, only the tickets of the slot's product move.
     #[schema(example = "general@2027-01-15T11:00+00:00")]
     slot: Option<String>,
+    /// For a bundle with several products at this museum: a slot for each product that moves.
+    #[schema(min_items = 1)]
+    slots: Option<Vec<String>>,
     /// Replace all places at this museum by these. Not for bundles.
     #[schema(min_items = 1)]
     lines: Option<Vec<HoldLine>>,
@@ -88,14 +94,25 @@ pub(crate) async fn rebook(
     must_be_of_own_network(&call, &found, leg)?;
     let mut fingerprint = Fingerprint::of("rebook_order");
     fingerprint.text(&found.id.to_string()).number(u64::from(leg));
-    let by_slot = request.slot.is_some();
-    let lines = match (request.slot, request.lines) {
-        (Some(slot), None) => {
-            let slot = slot.parse::<SlotRef>();
-            let slot = slot.map_err(|error| body::invalid_field("/slot", error.to_string()))?;
+    let (by_slot, slots) = match (request.slot, request.slots) {
+        (slot, None) => (slot.is_some().then_some("/slot"), slot.map(|slot| vec![slot])),
+        (None, Some(slots)) if found.order.bundle.is_some() && !slots.is_empty() => (Some("/slots"), Some(slots)),
+        _ => {
+            let detail = "it needs a bundle and at least one slot, and replaces `slot`";
+            return Err(body::invalid_field("/slots", detail));
+        }
+    };
+    let lines = match (by_slot.zip(slots), request.lines) {
+        (Some((at, slots)), None) => {
+            let slots: Result<Vec<SlotRef>, _> = slots.iter().map(|slot| slot.parse::<SlotRef>()).collect();
+            let slots = slots.map_err(|error| body::invalid_field(at, error.to_string()))?;
             // Not the resulting lines: a retry after the exchange would give others.
-            fingerprint.text("slot").text(&slot.to_text());
-            lines_moved_to(&call, booking, &slot).await?
+            for slot in &slots {
+                fingerprint.text("slot").text(&slot.to_text());
+            }
+            let lines = lines_moved_to(&call, &found, booking, &slots, at).await?;
+            super::bundle_dates::check_exchange(&call, &found, booking.venue, &lines, at).await?;
+            lines
         }
         (None, Some(_)) if found.order.bundle.is_some() => {
             let detail = "the tickets of a bundle can only be moved to other slots; send `slot` instead";
@@ -190,7 +207,7 @@ async fn quote(
     order: &OrderView,
     booking: BookingId,
     lines: Vec<LineRequest>,
-    by_slot: bool,
+    by_slot: Option<&str>,
 ) -> Result<Response, Problem> {
     let record = &order.order;
     if record.state.status != OrderStatus::Done {
@@ -225,11 +242,10 @@ async fn quote(
     }
 }
 
-fn pointer(code: RefusalCode, line: u16, by_slot: bool) -> String {
+fn pointer(code: RefusalCode, line: u16, by_slot: Option<&str>) -> String {
     match code {
         RefusalCode::AlreadyAdmitted => "{order}".to_owned(),
-        _ if by_slot => "/slot".to_owned(),
-        code => format!("/lines/{line}{}", line_field(code)),
+        code => by_slot.map_or_else(|| format!("/lines/{line}{}", line_field(code)), str::to_owned),
     }
 }
 
@@ -255,12 +271,32 @@ fn leg_at(call: &Call, order: &OrderView, venue: Option<&str>) -> Result<(u16, B
     Ok((leg, booking))
 }
 
-/// The booking's lines, all moved to `slot`.
-async fn lines_moved_to(call: &Call, booking: BookingId, slot: &SlotRef) -> Result<Vec<LineRequest>, Problem> {
+/// The booking's lines, moved to `slots`, which the request has at `at`. In a bundle with several products, each slot
+/// is for the lines of its own product.
+async fn lines_moved_to(
+    call: &Call,
+    order: &OrderView,
+    booking: BookingId,
+    slots: &[SlotRef],
+    at: &str,
+) -> Result<Vec<LineRequest>, Problem> {
     let view = read_leg(call, booking).await?;
+    let remaining = view.lines.iter().filter(|line| !line.cancelled);
+    let mut products: BTreeSet<&str> = remaining.map(|line| line.slot.product.as_str()).collect();
+    let by_product = order.order.bundle.is_some() && (products.len() > 1 || slots.len() > 1);
+    if by_product && !slots.iter().all(|slot| products.remove(slot.product.as_str())) {
+        return Err(body::invalid_field(
+            at,
+            "name only products that the order has at this museum, each once",
+        ));
+    }
+    let target = |old: &SlotRef| {
+        let new = slots.iter().find(|new| !by_product || new.product == old.product);
+        new.unwrap_or(old).clone()
+    };
     let lines = view.lines.into_iter().filter(|line| !line.cancelled);
     let moved = lines.map(|line| LineRequest {
-        slot: slot.clone(),
+        slot: target(&line.slot),
         unit: line.unit,
         quantity: line.quantity,
         claim: None,

@@ -16,6 +16,7 @@ use rotunda_protocol::shard_map::VenueInfo;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::bundle_dates;
 use crate::bookings::max_total::MaxTotal;
 use crate::bookings::{HoldLine, check_channel, fingerprint_line, line_field, must_fit_into_a_booking, parse_lines};
 use crate::catalogue::goods::{self, NamedAmount, WantedGood};
@@ -37,7 +38,7 @@ pub(crate) struct NewOrderRequest {
     #[serde(default)]
     #[schema(example = json!({ "adult": 2 }))]
     units: BTreeMap<String, u32>,
-    /// With `bundle`: a slot for each of its museums, in the order of the bundle.
+    /// With `bundle`: a slot for each element of its `venues`, in the order of the bundle.
     #[serde(default)]
     #[schema(example = json!(["general@2027-01-15T10:00+00:00", "general@2027-01-15T14:00+00:00"]))]
     slots: Vec<String>,
@@ -297,7 +298,8 @@ async fn bundle_legs(
         let detail = format!("The bundle `{id}` has no unit `{unknown}`. GET /v1/bundles lists its units.");
         return Err(Problem::new(Code::UnknownUnit, detail).issue(unit_pointer(unknown), "no such unit"));
     }
-    let mut legs = Vec::with_capacity(bundle.legs.len());
+    let mut legs: Vec<WantedLeg> = Vec::with_capacity(bundle.legs.len());
+    let mut visits = Vec::with_capacity(bundle.legs.len());
     for (n, ((venue, _), slot)) in bundle.legs.iter().zip(&request.slots).enumerate() {
         let at = format!("/slots/{n}");
         let slot: SlotRef = slot
@@ -312,9 +314,17 @@ async fn bundle_legs(
                 claim: None,
             })
             .collect();
+        let (venue, origins) = (call.venue(venue, &at)?, vec![Origin::Slot(n); lines.len()]);
+        visits.push((venue.number, slot.start));
+        // An order has one leg for each museum, also for several of its products.
+        if let Some(leg) = legs.iter_mut().find(|leg| leg.venue.number == venue.number) {
+            leg.origins.extend(origins);
+            leg.places.hold.lines.extend(lines);
+            continue;
+        }
         legs.push(WantedLeg {
-            venue: call.venue(venue, &at)?,
-            origins: vec![Origin::Slot(n); lines.len()],
+            venue,
+            origins,
             places: LegPlaces {
                 hold: HoldRequest {
                     secret: call.state.random.next_u64(),
@@ -326,6 +336,7 @@ async fn bundle_legs(
             },
         });
     }
+    bundle_dates::check(call, bundle, &visits, |n| format!("/slots/{n}")).await?;
     Ok(legs)
 }
 

@@ -87,6 +87,8 @@ impl Walk {
             !matches!(
                 command.operation,
                 Operation::MergeScans { .. }
+                    | Operation::MergeScansAt { .. }
+                    | Operation::AdmitAt { let_in: true, .. }
                     | Operation::LetIn(_)
                     | Operation::Waive { .. }
                     | Operation::Annul { .. }

@@ -24,7 +24,7 @@ impl Walk {
         }
     }
 
-    fn scan(&self, choice: usize, device: u8, number: u8, exit: bool) -> Admit {
+    pub(super) fn scan(&self, choice: usize, device: u8, number: u8, exit: bool) -> Admit {
         let unknown = TicketId {
             venue: VENUE,
             seq: 1,

@@ -10,6 +10,7 @@ use std::time::Duration;
 use axum::body::Bytes;
 use axum::response::Response;
 use http::StatusCode;
+use rotunda_booking::admission::Checkpoint;
 use rotunda_booking::command::Role;
 use rotunda_front::auth::session::cookie_digest;
 use rotunda_front::call::{Call, PathParams, author, json, no_store};
@@ -19,6 +20,7 @@ use rotunda_front::{auth, body};
 use rotunda_protocol::session::{Basis, Link, MAX_LABEL, NewSession, SessionChange};
 use rotunda_protocol::shard_map::ShardMap;
 use rotunda_protocol::token::Holder;
+use rotunda_sales::gates::doors::{self, Known};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -51,6 +53,11 @@ pub(crate) struct Invitation {
     /// Role of the session. Default: `gate`.
     #[serde(default)]
     role: LinkRole,
+    /// For a gate: ids of the only products that it admits. Default: all. The gate's menu can change them.
+    #[serde(default)]
+    products: Vec<String>,
+    /// For a gate: id of its door. Default: the entrance. The gate's menu can change it.
+    door: Option<String>,
 }
 
 /// A new sign-in link. Not `Debug`, so that the code cannot reach a log.
@@ -59,7 +66,7 @@ pub(crate) struct SignInLink<'a> {
     /// The code, for `POST /v1/session`. It is returned only this once.
     #[schema(example = "06c45d188009454ff88bb8a8724c81ec")]
     code: &'a str,
-    /// Path of the page that signs in with the code.
+    /// Path of the page that signs in with the code. It also carries the gate's products and door.
     #[schema(example = "/staff/#06c45d188009454ff88bb8a8724c81ec")]
     path: String,
     /// When the code expires, in UTC.
@@ -88,7 +95,12 @@ pub(crate) async fn create(
     call.parameters([])?;
     let venue = call.venue(&slug, "{venue}")?;
     call.authorize_at(venue.number)?;
-    let Invitation { name: label, role } = body::read(&call.headers, &bytes)?;
+    let Invitation {
+        name: label,
+        role,
+        products,
+        door,
+    } = body::read(&call.headers, &bytes)?;
     let label = label.trim();
     if !(1..=MAX_LABEL).contains(&label.len()) || label.chars().any(char::is_control) {
         let detail = format!("it must have 1 to {MAX_LABEL} bytes, and no control characters");
@@ -103,6 +115,14 @@ pub(crate) async fn create(
             Role::Manager
         }
     };
+    let checkpoint = Checkpoint { products, door };
+    if role != Role::Gate && !checkpoint.is_default() {
+        return Err(body::invalid_field(
+            "/role",
+            "only a gate has `products` and a `door`; remove them",
+        ));
+    }
+    doors::check(&call, &venue, &checkpoint, Known::All).await?;
     let (name, code) = (new_name(&call, label, role), new_secret(&call));
     let link = Link {
         holder: Arc::new(Holder {
@@ -133,11 +153,21 @@ pub(crate) async fn create(
     );
     let body = SignInLink {
         code: &code,
-        path: format!("/staff/#{code}"),
+        path: path(&code, &checkpoint),
         expires_at: expires_at.to_rfc3339(0),
         token: &name,
     };
     Ok(no_store(json(StatusCode::CREATED, &body)))
+}
+
+/// The path of a link. Ids of the catalogue need no escaping.
+fn path(code: &str, checkpoint: &Checkpoint) -> String {
+    let mut parts = vec![format!("/staff/#{code}")];
+    if !checkpoint.products.is_empty() {
+        parts.push(format!("products={}", checkpoint.products.join(",")));
+    }
+    parts.extend(checkpoint.door.iter().map(|door| format!("door={door}")));
+    parts.join("&")
 }
 
 /// Refuses a caller who signed in with a link. Such a session ends after some hours, and must not grant its role for

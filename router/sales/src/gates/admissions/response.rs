@@ -40,6 +40,7 @@ pub(crate) struct Admission {
     result: AdmissionResult,
     /// Why the scan was rejected:
     /// - `wrong_venue`, `wrong_day`, `outside_window`: the ticket is for another venue, day or time;
+    /// - `wrong_product`: the gate's `products` or `door` exclude the ticket, which stays valid;
     /// - `void`: the ticket was cancelled or exchanged;
     /// - `unknown`: there is no such ticket;
     /// - `not_inside`: an exit of a visitor who is not inside;
@@ -59,6 +60,9 @@ pub(crate) struct Admission {
     ticket: Option<String>,
     /// Name of the gate.
     gate: String,
+    /// Id of the door, for an entry with a ticket whose product has doors.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    door: Option<String>,
     /// Name of the scanning device.
     device: String,
     /// The device's number of the scan.
@@ -139,6 +143,7 @@ impl Admission {
             Verdict::Duplicate => (AdmissionResult::Duplicate, None),
             Verdict::Annulled => (AdmissionResult::Annulled, None),
             Verdict::WrongVenue
+            | Verdict::WrongProduct
             | Verdict::WrongDay
             | Verdict::OutsideWindow
             | Verdict::Void
@@ -151,6 +156,7 @@ impl Admission {
             reason,
             ticket: Some(view.ticket.to_string()),
             gate: view.gate.clone(),
+            door: view.door.clone(),
             device: view.device.clone(),
             device_seq: view.device_seq,
             direction: match view.direction {
@@ -234,6 +240,7 @@ pub(super) fn rejected_scan(
         reason: Some(reason),
         ticket: None,
         gate,
+        door: None,
         device,
         device_seq,
         direction,
