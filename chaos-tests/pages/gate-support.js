@@ -82,7 +82,10 @@ function instrument(timers) {
   new MutationObserver(() => {
     const word = document.querySelector('.result h1');
     if (word && word !== shown) {
-      const lines = [...word.parentElement.children].map((line) => line.textContent.trim());
+      const lines = [...word.parentElement.querySelectorAll(':scope > :not(.about)')].map((line) =>
+        line.textContent.trim(),
+      );
+      window.about = [...document.querySelectorAll('.about p')].map((line) => line.textContent).join(' | ');
       window.results.push(`${document.body.dataset.state}: ${lines.filter(Boolean).join(' | ')}`);
     }
     shown = word;
@@ -108,6 +111,11 @@ export class Gate {
     const before = await this.page.evaluate(() => window.results.length);
     await action();
     return until(() => this.page.evaluate((index) => window.results[index], before), 'the gate shows a result');
+  }
+
+  /** What the last result said about product and visitor. */
+  about() {
+    return this.page.evaluate(() => window.about);
   }
 
   /** Types as a hand scanner does, but in one call, which is much faster than Playwright's keyboard. */
@@ -184,8 +192,8 @@ export class Gate {
 
 /** Helpers for the result of `setUpStories`. */
 export function gateStories({ cluster, api, browser }) {
-  const link = (venue, name = 'South door') =>
-    api.post(`/v1/admin/venues/${venue}/sign-in-links`, { name, role: 'gate' });
+  const link = (venue, name = 'South door', checkpoint = {}) =>
+    api.post(`/v1/admin/venues/${venue}/sign-in-links`, { name, role: 'gate', ...checkpoint });
 
   /** A phone that is not signed in. Its deadlines for a check and for a scanner's next key suit a busy machine. */
   async function openPhone(t, { timers, target = cluster.url, ...options } = {}) {
@@ -195,8 +203,8 @@ export function gateStories({ cluster, api, browser }) {
     return new Gate({ ...opened, proxy });
   }
 
-  async function signIn(gate, venue, name) {
-    await gate.page.goto(gate.proxy.url + (await link(venue, name)).path);
+  async function signIn(gate, venue, name, checkpoint) {
+    await gate.page.goto(gate.proxy.url + (await link(venue, name, checkpoint)).path);
     await gate.page.locator('button.main + p').waitFor();
     await gate.page.locator('button.main').click();
     await gate.untilReady();
@@ -207,7 +215,8 @@ export function gateStories({ cluster, api, browser }) {
     link,
     openPhone,
     signIn,
-    openGate: async (t, venue, { name, ...options } = {}) => signIn(await openPhone(t, options), venue, name),
+    openGate: async (t, venue, { name, checkpoint, ...options } = {}) =>
+      signIn(await openPhone(t, options), venue, name, checkpoint),
 
     /** Books the day's last slot, which for a tour is hours away. */
     async book(venue, units = { adult: 1 }, { product = 'day', days = 0 } = {}) {

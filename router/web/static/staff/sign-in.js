@@ -6,13 +6,13 @@ import { hasStatus, request } from './api.js';
 import { Camera } from './camera.js';
 import { countUnsentElsewhere } from './gate/store.js';
 import { fetchSession, homePath, needsInstalling, previewSession, signIn } from './session.js';
-import { applyTheme, setting } from './settings.js';
+import { applyTheme, saveSetting, setting } from './settings.js';
 import { filled, formatTime, loadTexts, text } from './texts.js';
 import { html, render } from './view.js';
 
 /**
  * @typedef {import('./types.js').Session} Session
- * @typedef {{ code: string, session: Session, place: string, stranded: number }} Offer
+ * @typedef {{ code: string, session: Session, place: string, stranded: number, options: URLSearchParams }} Offer
  * @type {{ offer?: Offer, session?: Session, problem?: import('./types.js').TextKey, camera?: boolean, busy?: boolean }}
  */
 const state = {};
@@ -33,7 +33,7 @@ function problemOf(error) {
 /** @param {string} link A sign-in link, or only its code. */
 async function openLink(link) {
   if (state.busy) return;
-  const code = /^(?:.*\/staff\/?#)?([\w.~-]+)$/.exec(link.trim())?.[1];
+  const [, code, options] = /^(?:.*\/staff\/?#)?([\w.~-]+)(&\S*)?$/.exec(link.trim()) ?? [];
   if (!code) return update({ problem: 'notALink' });
   update({ busy: true, camera: false, problem: undefined, offer: undefined });
   try {
@@ -44,7 +44,7 @@ async function openLink(link) {
     const venue = await request('GET', `/v1/venues/${encodeURIComponent(id)}`, { anonymous: true });
     const place = [venue.name, venue.city].filter(Boolean).join(', ');
     const stranded = await countUnsentElsewhere(id).catch(() => 0);
-    update({ busy: false, offer: { code, session, place, stranded } });
+    update({ busy: false, offer: { code, session, place, stranded, options: new URLSearchParams(options) } });
   } catch (error) {
     update({ busy: false, problem: problemOf(error) });
   }
@@ -55,7 +55,10 @@ async function accept(offer) {
   if (state.busy) return;
   update({ busy: true, problem: undefined });
   try {
-    location.replace(homePath(await signIn(offer.code)));
+    const session = await signIn(offer.code);
+    const ids = (/** @type {string} */ name) => offer.options.get(name)?.match(/[\w-]{1,64}/g) ?? undefined;
+    saveSetting('checkpoint', { venue: session.venues[0] ?? '', products: ids('products'), door: ids('door')?.[0] });
+    location.replace(homePath(session));
   } catch (error) {
     const problem = problemOf(error);
     update({ busy: false, problem, offer: problem === 'linkInvalid' ? undefined : offer });

@@ -54,11 +54,12 @@ export function filled(key, values) {
 /** @param {number} value */
 export const formatNumber = (value) => value.toLocaleString(locale, { useGrouping: false });
 
-/** @type {Record<'time' | 'day' | 'date' | 'both', Intl.DateTimeFormatOptions>} */
+/** @type {Record<'time' | 'day' | 'date' | 'year' | 'both', Intl.DateTimeFormatOptions>} */
 const STYLES = {
   time: { hour: '2-digit', minute: '2-digit' },
   day: { day: 'numeric', month: 'short' },
   date: { day: 'numeric', month: 'long' },
+  year: { day: 'numeric', month: 'short', year: 'numeric' },
   both: { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' },
 };
 

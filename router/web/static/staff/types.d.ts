@@ -51,6 +51,8 @@ export interface Settings {
   locale: string;
   theme: string;
   direction: string;
+  /** The only products that the gate of a venue admits, and its door. */
+  checkpoint: { venue: string; products?: string[]; door?: string };
   /** How far the server's clock is ahead of the phone's, and the server's time when that was measured. */
   clock: { offset: number; at: number };
 }

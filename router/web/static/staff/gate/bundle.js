@@ -1,16 +1,20 @@
-/** Fetches the gate bundle: the keys, void tickets and ticket types that the gate needs offline. */
+/** Fetches the gate bundle: the keys, void tickets, ticket types, doors and passes that the gate needs offline. */
 import { request } from '../api.js';
 import { now } from './clock.js';
 
 export const DAY_MS = 86_400_000;
 
+/** @param {string} text */
+export const fromHex = (text) => Uint8Array.from(text.match(/../g) ?? [], (hex) => parseInt(hex, 16));
+
 /**
  * The bundle's own signature is not checked: its key would come from the same response.
  * @param {string} venue
  * @param {string} day The current service day.
+ * @param {import('./types.js').Bundle} [previous] Supplies the passes of museums that the server cannot reach now.
  * @returns {Promise<import('./types.js').Bundle>}
  */
-export async function fetchBundle(venue, day) {
+export async function fetchBundle(venue, day, previous) {
   const shifted = (/** @type {number} */ days) => new Date(Date.parse(day) + days * DAY_MS).toISOString().slice(0, 10);
   const path = `/v1/venues/${venue}/gate-bundle?from=${shifted(-1)}&to=${shifted(2)}`;
   /** @type {import('./types.js').BundleResponse} */
@@ -20,10 +24,10 @@ export async function fetchBundle(venue, day) {
     const [kind, first, ...rest] = line.split(' ');
     if (kind === 'venue') bundle.venueNumber = Number(rest[0]);
     if (kind === 'void') for (const number of rest) bundle.voided.add(`${first}/${number}`);
-    if (kind === 'key') {
-      const key = Uint8Array.from(rest[0]?.match(/../g) ?? [], (hex) => parseInt(hex, 16));
-      bundle.keys.set(Number(first), key);
-    }
+    if (kind === 'key') bundle.keys.set(Number(first), fromHex(rest[0] ?? ''));
   }
+  const { passes } = bundle;
+  const kept = previous?.passes?.issuers?.filter(({ number }) => passes?.missing?.includes(number));
+  if (passes && kept) passes.issuers = [...(passes.issuers ?? []), ...kept];
   return bundle;
 }

@@ -21,3 +21,17 @@ export function adjustClock(headers) {
   measuredAt = performance.now();
   saveSetting('clock', clock);
 }
+
+/**
+ * The time on the venue's clocks, as if it were UTC.
+ * @param {number} at
+ * @param {string} [timeZone] Default, also if the phone does not know the zone: the phone's.
+ */
+export function localTime(at, timeZone) {
+  try {
+    // Swedish has the notation of ISO 8601.
+    return Date.parse(`${new Date(at).toLocaleString('sv-SE', { timeZone }).replace(' ', 'T')}Z`);
+  } catch {
+    return at - new Date(at).getTimezoneOffset() * 60_000;
+  }
+}

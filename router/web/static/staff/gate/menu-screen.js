@@ -1,16 +1,20 @@
-/** The menu: today's count, direction, screen colours, examples, and signing out. */
+/** The menu: today's count, direction, door, products, screen colours, examples, and signing out. */
 import { needsInstalling, signOut } from '../session.js';
 import { applyTheme, saveSetting, setting } from '../settings.js';
 import { filled, text } from '../texts.js';
 import { html, isolated } from '../view.js';
 import { DAY_MS } from './bundle.js';
 import { now } from './clock.js';
+import { namesOf } from './doors.js';
 import { backFooter, status, venueTime } from './parts.js';
 import { showExample } from './result-screen.js';
 import { state, update, venue } from './state.js';
 import { deleteSent, findScans, saveBundle } from './store.js';
 import { refreshUnsent, sync } from './sync.js';
 import { hasPassed } from './verdict.js';
+
+/** The API's limit. */
+const MAX_PRODUCTS = 100;
 
 export async function openMenu() {
   update({ screen: 'menu', signOutFailed: false });
@@ -65,6 +69,47 @@ function choice(name, values) {
   </fieldset>`;
 }
 
+/** @param {import('./types.js').Checkpoint} changed */
+function setCheckpoint(changed) {
+  update({ checkpoint: { ...state.checkpoint, ...changed } });
+  saveSetting('checkpoint', { venue, ...state.checkpoint });
+}
+
+/**
+ * @param {'door' | 'products'} name
+ * @param {[string, string][]} options Ids and names. The empty id stands for no restriction.
+ * @param {string[]} chosen
+ * @param {(id: string) => void} pick
+ */
+const list = (name, options, chosen, pick) =>
+  html`<fieldset>
+    <legend>${text(name)}</legend>
+    <div class="picks list">
+      ${options.map(
+        ([id, label]) =>
+          html`<label>
+            <input type=${name === 'door' ? 'radio' : 'checkbox'} name=${name} checked=${chosen.includes(id)} onChange=${() => pick(id)} />
+            <span dir="auto">${label}</span>
+          </label>`,
+      )}
+    </div>
+  </fieldset>`;
+
+function checkpointChoices() {
+  const { door = '', products } = state.checkpoint;
+  const names = namesOf(state.checkpoint, state.bundle);
+  const pickDoor = (/** @type {string} */ id) => setCheckpoint({ door: id || undefined });
+  const toggle = (/** @type {string} */ id) => {
+    const next = products?.includes(id) ? products.filter((other) => other !== id) : [...(products ?? []), id];
+    setCheckpoint({ products: id && next.length > 0 ? next.slice(0, MAX_PRODUCTS) : undefined });
+  };
+  return [
+    names.doors.size > 0 && list('door', [['', text('entrance')], ...names.doors], [door], pickDoor),
+    (names.products.size > 1 || products) &&
+      list('products', [['', text('allProducts')], ...names.products], products ?? [''], toggle),
+  ];
+}
+
 export function menuScreen() {
   const { bundle, session, unsent, today = [], signOutFailed } = state;
   const conflicts = today.filter(({ conflict }) => conflict).length;
@@ -78,6 +123,7 @@ export function menuScreen() {
         ${conflicts > 0 && html`<p>${filled('conflicts', { n: conflicts })}</p>`}
       </div>
       ${bundle?.exits_scanned && choice('direction', ['entry', 'exit'])}
+      ${checkpointChoices()}
       ${choice('theme', ['auto', 'light', 'dark'])}
       <button onClick=${() => showExample(0)}>${text('tryScreens')}</button>
       <div>

@@ -3,7 +3,7 @@
  * ends with Enter.
  * @import { Outcome, Result, Verdict } from './types.js'
  */
-import { filled, formatDistance, formatNumber, text } from '../texts.js';
+import { filled, formatDistance, formatNumber, formatTime, text } from '../texts.js';
 import { html, isolated } from '../view.js';
 import { now } from './clock.js';
 import { openDetails } from './details-screen.js';
@@ -15,7 +15,7 @@ import { hasPassed } from './verdict.js';
 
 /** @param {Verdict} verdict */
 export function shapeOf(verdict) {
-  if (verdict === 'early' || verdict === 'late') return 'hourglass';
+  if (verdict === 'early' || verdict === 'late' || verdict === 'expired') return 'hourglass';
   if (verdict === 'full') return 'building';
   return /** @type {const} */ ({ go: 'tick', stop: 'stop', ask: 'warning' })[kindOf(verdict)];
 }
@@ -33,7 +33,8 @@ const isToday = (/** @type {number} */ at) => venueTime(at, 'day') === venueTime
  * @param {Outcome} outcome
  * @returns {{ fact?: string, reason: unknown }}
  */
-function explain({ verdict, first, party, from, until }) {
+function explain({ verdict, first, party, from, until, lastDay = 0 }) {
+  if (verdict === 'expired') return { reason: filled('expiredReason', { date: formatTime(lastDay, 'year', 'UTC') }) };
   if (verdict === 'full') {
     const n = state.occupancy?.inside ?? 0;
     return { fact: text('wait'), reason: isFull() ? filled('fullCount', { n }) : text('fullReason') };
@@ -52,6 +53,27 @@ function explain({ verdict, first, party, from, until }) {
   return { fact, reason: [filled('usedAt', { gate: first.gate, distance }), ' ', others] };
 }
 
+/**
+ * The product, or how long a pass lasts; then the visitor's name and answers.
+ * @param {Outcome} outcome
+ */
+function about({ verdict, unit, lastDay, visitor }) {
+  // The content of such a code is not proven, or belongs to another museum's catalogue.
+  if (['forged', 'otherVenue', 'unchecked', 'left'].includes(verdict)) return undefined;
+  const isIn = verdict === 'accepted';
+  const product = unit?.product_name ?? (isIn ? undefined : unit?.name);
+  const { name, name_missing: isMissing, unavailable, answers = [] } = visitor ?? {};
+  const shown = (/** @type {string | boolean} */ value) =>
+    typeof value === 'string' ? value : text(value ? 'yes' : 'no');
+  return html`<div class="about">
+    ${product && html`<p>${isolated(product)}</p>`}
+    ${isIn && lastDay && html`<p>${filled('validUntil', { date: formatTime(lastDay, 'year', 'UTC') })}</p>`}
+    ${name && html`<p class="visitor name">${isolated(name)}</p>`}
+    ${isIn && (isMissing || unavailable) && html`<p class="visitor">${text(isMissing ? 'noName' : 'nameUnavailable')}</p>`}
+    ${answers.map(({ label, value }) => html`<p class="visitor">${isolated(label)} <b>${isolated(shown(value))}</b></p>`)}
+  </div>`;
+}
+
 /** @param {Outcome} outcome */
 export function resultContent(outcome) {
   const { verdict, unit } = outcome;
@@ -64,10 +86,10 @@ export function resultContent(outcome) {
     // Every code admits one person: a family has a ticket for each.
     return html`${head}
       <p class="people"><b>${formatNumber(1)}</b> ${figure}${!needsProof && html`<span>${isolated(name)}</span>`}</p>
-      ${needsProof && html`<p class="check">${filled('seeCard', { name })}</p>`}`;
+      ${needsProof && html`<p class="check">${filled('seeCard', { name })}</p>`}${about(outcome)}`;
   }
   const { fact, reason } = explain(outcome);
-  return html`${head}${fact && html`<p class="fact" key=${fact} ref=${fit}>${fact}</p>`}<p class="reason">${reason}</p>`;
+  return html`${head}${fact && html`<p class="fact" key=${fact} ref=${fit}>${fact}</p>`}<p class="reason">${reason}</p>${about(outcome)}`;
 }
 
 /** @param {number} example The position among the screens of "Try screens and sounds". */

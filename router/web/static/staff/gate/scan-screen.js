@@ -4,6 +4,7 @@ import { filled, formatNumber, text } from '../texts.js';
 import { html, isolated } from '../view.js';
 import { DAY_MS } from './bundle.js';
 import { clockWentBack, now } from './clock.js';
+import { namesOf } from './doors.js';
 import { openMenu } from './menu-screen.js';
 import { backToScanning, shape, status, unitName, venueTime } from './parts.js';
 import { resultContent, resultFooter, shapeOf } from './result-screen.js';
@@ -42,6 +43,14 @@ function lastLine() {
   </button>`;
 }
 
+/** The gate's door and products, so that the next volunteer sees them. */
+function checkpointLine() {
+  const { door = '', products = [] } = state.checkpoint;
+  const names = namesOf(state.checkpoint, state.bundle);
+  const chosen = [names.doors.get(door), ...products.map((id) => names.products.get(id))].filter(Boolean);
+  return chosen.length > 0 && direction() === 'entry' && html`<p class="checkpoint">${isolated(chosen.join(', '))}</p>`;
+}
+
 function belowCamera() {
   const notice = !state.online
     ? band('keepScanning', 'offline', state.unsent, 'offlineScans')
@@ -68,8 +77,9 @@ export function scanScreen() {
       }
     </header>
     <main key="scan">
+      ${!result && checkpointLine()}
       ${!isExample && camera}
-      <div class="result" aria-live="assertive" aria-atomic="true">${result && resultContent(result.outcome)}</div>
+      <div class=${result?.outcome.visitor ? 'result named' : 'result'} aria-live="assertive" aria-atomic="true">${result && resultContent(result.outcome)}</div>
       ${!result && belowCamera()}
     </main>
     ${

@@ -14,6 +14,8 @@ import { hasPassed, judgeOffline, outcomeOnline, shouldUpload } from './verdict.
 
 const CHECK_TIMEOUT_MS = 1_500;
 const ACCEPTED_SHOWN_MS = 2_000;
+/** Time to compare a name with a document, or to read answers. */
+const VISITOR_SHOWN_MS = 10_000;
 /** A repeated code is ignored for this long, or a camera would turn "Let in" into "Used". */
 const REPEAT_MS = 5_000;
 /** Actions run one at a time. Further ones are dropped without a result, so the staff scan again. */
@@ -29,7 +31,8 @@ export function show(result) {
   update({ result, checking: false });
   signal(result.outcome.verdict);
   if (result.scan && hasPassed(result.scan)) {
-    setTimeout(() => state.result === result && update({ result: undefined }), ACCEPTED_SHOWN_MS);
+    const shownMs = result.outcome.visitor ? VISITOR_SHOWN_MS : ACCEPTED_SHOWN_MS;
+    setTimeout(() => state.result === result && update({ result: undefined }), shownMs);
   }
 }
 
@@ -86,9 +89,22 @@ function gateName() {
 async function scanTicket(scanned, letIn) {
   const reading = await readCode(scanned, state.bundle);
   const { text, ticket } = reading;
-  const base = { venue, text, ticket, letIn, gate: gateName(), direction: direction(), at: now() };
+  const checkpoint = direction() === 'entry' ? state.checkpoint : {};
+  const isPass = reading.claims?.edition !== undefined;
+  const base = {
+    venue,
+    text,
+    ticket,
+    isPass,
+    ...checkpoint,
+    letIn,
+    gate: gateName(),
+    direction: direction(),
+    at: now(),
+  };
   let scan = await addScan(venue, ticket, (earlier) => {
     const outcome = judgeOffline(reading, base, earlier, state.bundle);
+    if (outcome.unit?.named) outcome.visitor = { unavailable: true };
     const todo = shouldUpload(reading, outcome) ? 'upload' : undefined;
     // The server would admit the ticket again as long as it lacks this phone's earlier scans of it.
     if (!state.online || !text || earlier.some((other) => other.todo)) return { ...base, outcome, todo };
@@ -106,23 +122,30 @@ async function scanTicket(scanned, letIn) {
 async function checkOnline(scan) {
   /** @type {Partial<Scan>} */
   const checked = { checkingSince: undefined };
+  let visitor;
   try {
-    const body = { venue, ...scanBody(scan) };
+    const body = { venue, ...scanBody(scan), products: scan.products };
     /** @type {Admission} */
     const admission = await request('POST', '/v1/admissions', { body, timeoutMs: CHECK_TIMEOUT_MS });
-    Object.assign(checked, { outcome: outcomeOnline(admission, scan), todo: undefined });
+    Object.assign(checked, { outcome: outcomeOnline(admission, scan, state.bundle), todo: undefined });
+    visitor = admission.visitor;
     const step = { accepted: 1, left: -1 }[/** @type {string} */ (checked.outcome?.verdict)] ?? 0;
-    if (state.occupancy) state.occupancy.inside += step;
+    // At a door, the visitor may be inside already.
+    if (state.occupancy && !scan.door) state.occupancy.inside += step;
   } catch (error) {
-    if (error instanceof ApiError && error.problem?.code === 'too_many_scans') {
+    const code = error instanceof ApiError && error.problem?.code;
+    if (code === 'too_many_scans') {
       Object.assign(checked, { outcome: { verdict: 'used' }, todo: undefined });
+    } else if ((scan.products || scan.door) && (code === 'invalid_body' || code === 'nodes_behind')) {
+      Object.assign(checked, { outcome: { verdict: 'setup' }, todo: undefined });
     } else {
       goOffline(error);
     }
   }
   // The scan is stored already, so its outcome is shown even if this write fails.
   await changeScans([scan], (stored) => void Object.assign(stored, checked)).catch(console.error);
-  return { ...scan, ...checked };
+  // Names and answers are added only now, so that the phone never stores them.
+  return { ...scan, ...checked, outcome: { visitor, ...(checked.outcome ?? scan.outcome) } };
 }
 
 /** @param {Scan} scan Its visitor did not pass, so the ticket becomes valid again. */

@@ -3,7 +3,19 @@
 /** @param {import('./types.js').Verdict} verdict */
 export function kindOf(verdict) {
   if (verdict === 'accepted' || verdict === 'left') return 'go';
-  return ['early', 'late', 'full', 'notInside', 'keyboard', 'unchecked', 'undone'].includes(verdict) ? 'ask' : 'stop';
+  const asks = [
+    'early',
+    'late',
+    'expired',
+    'full',
+    'notInside',
+    'keyboard',
+    'setup',
+    'unchecked',
+    'doubtful',
+    'undone',
+  ];
+  return asks.includes(verdict) ? 'ask' : 'stop';
 }
 
 const TONES = {

@@ -3,12 +3,15 @@ import { setting } from '../settings.js';
 
 export const venue = document.body.dataset.venue ?? '';
 
+const { venue: savedFor, ...checkpoint } = setting('checkpoint') ?? { venue };
+
 /** @type {import('./types.js').State} */
 export const state = {
   screen: 'scan',
   online: navigator.onLine,
   unsent: 0,
   session: setting('session'),
+  checkpoint: savedFor === venue ? checkpoint : {},
   direction: setting('direction') === 'exit' ? 'exit' : 'entry',
 };
 

@@ -33,6 +33,10 @@ export const scanBody = (/** @type {Scan} */ scan) => ({
   device: scan.device,
   device_seq: scan.seq,
   direction: scan.direction,
+  door: scan.door,
+  // A cluster before version 8 refuses `products`, and the scan could never be sent. The gate has checked them, and
+  // beyond that they matter only for doors and passes, which such a cluster lacks.
+  products: scan.door || scan.isPass ? scan.products : undefined,
   let_in: scan.letIn || undefined,
 });
 
@@ -90,7 +94,7 @@ async function fetchOccupancy() {
 /** @param {string} day */
 async function refreshBundle(day) {
   if (now() < bundleDueAt) return;
-  const [bundle, session] = await Promise.all([fetchBundle(venue, day), fetchSession()]);
+  const [bundle, session] = await Promise.all([fetchBundle(venue, day, state.bundle), fetchSession()]);
   await store.saveBundle(venue, bundle);
   await store.deleteSent(venue, now() - 3 * DAY_MS);
   bundleDueAt = now() + BUNDLE_INTERVAL_MS;

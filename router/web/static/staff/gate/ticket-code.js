@@ -2,6 +2,8 @@
  * Reads a scanned text and checks its signature. `GET /v1/venues/{venue}/ticket-keys` documents the bytes of a code.
  * @import { Bundle, Claims, Reading } from './types.js'
  */
+import { fromHex } from './bundle.js';
+import { issuerOf } from './passes.js';
 
 const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const PREFIX = 'RT1:';
@@ -39,6 +41,7 @@ function decode(body) {
     from: number(22, 26) * 60_000,
     until: number(26, 30) * 60_000,
     unitTag: number(30, 32),
+    edition: number(26, 30) === 0 ? number(30, 36) : undefined,
     signed: Uint8Array.from([...CONTEXT, ...bytes.slice(0, 36)]),
     signature: bytes.slice(36),
   };
@@ -55,6 +58,17 @@ async function isSigned({ signature, signed }, publicKey) {
   } catch {
     return (await import('../../vendor/ed25519.js')).verifyAsync(signature, signed, publicKey);
   }
+}
+
+/**
+ * A pass is signed by the museum that sold it.
+ * @param {Claims} claims
+ * @param {Bundle | undefined} bundle
+ */
+function keyOf(claims, bundle) {
+  if (claims.venueNumber === bundle?.venueNumber) return bundle.keys.get(claims.key);
+  const found = issuerOf(claims, bundle)?.keys.find(({ key }) => key === claims.key);
+  return found && claims.edition !== undefined ? fromHex(found.public) : undefined;
 }
 
 /**
@@ -76,7 +90,7 @@ export async function readCode(scanned, bundle) {
   for (const [typed = '', meant = ''] of KEYBOARDS) {
     const retyped = withoutLookalikes([...body].map((key) => meant[typed.indexOf(key)] ?? key).join(''));
     const claims = decode(retyped);
-    const key = claims && claims.venueNumber === bundle?.venueNumber && bundle.keys.get(claims.key);
+    const key = claims && keyOf(claims, bundle);
     if (key && canVerify && (await isSigned(claims, key).catch(() => (canVerify = false)))) {
       return { text: PREFIX + retyped, ticket: claims.ticket, claims };
     }
@@ -85,7 +99,8 @@ export async function readCode(scanned, bundle) {
   const claims = decode(withoutLookalikes(body));
   if (!claims) return { text, ticket: '', refusal: 'unreadable' };
   const reading = { text, ticket: claims.ticket, claims };
-  if (bundle && claims.venueNumber !== bundle.venueNumber) return { ...reading, refusal: 'otherVenue' };
+  const isForeign = bundle && claims.venueNumber !== bundle.venueNumber;
+  if (isForeign && claims.edition === undefined) return { ...reading, refusal: 'otherVenue' };
   // A key that the bundle lacks is newer than the bundle, or retired.
-  return { ...reading, refusal: canVerify && bundle?.keys.has(claims.key) ? 'forged' : 'unchecked' };
+  return { ...reading, refusal: canVerify && keyOf(claims, bundle) ? 'forged' : 'unchecked' };
 }

@@ -9,6 +9,47 @@ export interface Unit {
   name?: string;
   proof_required?: boolean;
   re_entry?: boolean;
+  product_name?: string;
+  /** Whether its tickets bear a name. */
+  named?: boolean;
+}
+
+/** The only products that the gate admits, never an empty list; and its door. */
+export interface Checkpoint {
+  products?: string[];
+  door?: string;
+}
+
+export interface Door {
+  product: string;
+  id: string;
+  name: string;
+  valid: 'slot' | 'day';
+  early_entry_minutes: number;
+}
+
+/** The passes that were sold with the same terms. */
+export interface Edition {
+  edition: number;
+  name: string;
+  days: number;
+  use_within_days: number;
+  entries: 'once_per_venue' | 'once_per_day';
+  valid_from: 'first_scan' | 'sale';
+  id_required: boolean;
+  products?: string[];
+  void?: [booking: number, pass: number][];
+  used?: [booking: number, pass: number, firstDay: string, hasEnteredHere: boolean][];
+  /** Passes that were sold before this day may be missing in the lists. */
+  complete_from?: string;
+}
+
+/** Personal data, which only an online check returns. */
+export interface Visitor {
+  name?: string;
+  name_missing?: boolean;
+  unavailable?: boolean;
+  answers?: { label: string; value: string | boolean }[];
 }
 
 /** The response of `GET /v1/venues/{venue}/gate-bundle`. */
@@ -17,7 +58,13 @@ export interface BundleResponse {
   venue_name: string;
   time_zone: string;
   exits_scanned?: boolean;
-  units?: (Unit & { tag: number })[];
+  units?: (Unit & { tag: number; product: string; product_name: string })[];
+  doors?: Door[];
+  passes?: {
+    issuers?: { number: number; keys: { key: number; public: string }[]; editions: Edition[] }[];
+    /** Numbers of the venues whose passes the server could not read. */
+    missing?: number[];
+  };
 }
 
 /** A gate bundle with its text parsed. */
@@ -40,6 +87,8 @@ export interface Claims {
   from: number;
   until: number;
   unitTag: number;
+  /** Only for a pass. Its `from` is the day of its sale. */
+  edition?: number;
   signed: Uint8Array<ArrayBuffer>;
   signature: Uint8Array<ArrayBuffer>;
 }
@@ -65,12 +114,17 @@ export type Verdict =
   | 'full'
   | 'notInside'
   | 'otherVenue'
+  | 'otherProduct'
+  | 'expired'
+  | 'visited'
+  | 'doubtful'
   | 'unknown'
   | 'forged'
   | 'unreadable'
   | 'keyboard'
   | 'unchecked'
   // The following are results of the gate's own actions, not of a ticket.
+  | 'setup'
   | 'undone'
   | 'notUndone'
   | 'notSaved';
@@ -82,13 +136,16 @@ export interface Outcome {
   from?: number;
   until?: number;
   first?: { at: number; gate: string };
+  /** The last day of a pass, as its midnight in UTC. */
+  lastDay?: number;
+  visitor?: Visitor;
   party?: Admission['party'];
   /** Whether "Let in anyway" is offered. */
   canOverride?: boolean;
 }
 
 /** A scan in IndexedDB. */
-export interface Scan {
+export interface Scan extends Checkpoint {
   /** The `device_seq`. IndexedDB assigns it, and never assigns a number twice. */
   seq: number;
   device: string;
@@ -98,6 +155,7 @@ export interface Scan {
   ticket: string;
   direction: Direction;
   letIn: boolean;
+  isPass?: boolean;
   at: number;
   /** What the gate showed. */
   outcome: Outcome;
@@ -112,6 +170,8 @@ export interface Scan {
   conflict?: boolean;
 }
 
+export type Attempt = Checkpoint & Pick<Scan, 'at' | 'direction' | 'letIn'>;
+
 export type NewScan = Omit<Scan, 'seq' | 'device'>;
 
 /** The server's result for a scan. */
@@ -124,6 +184,8 @@ export interface Admission {
   at?: string;
   first?: { at: string; gate: string };
   admits?: Unit & { unit: string; slot: string };
+  pass?: { name: string; id_required: boolean; use_by: string; last_day?: string };
+  visitor?: Visitor;
   party?: { position: number; size: number; unused: number };
 }
 
@@ -165,6 +227,7 @@ export interface State {
   bundle?: Bundle;
   occupancy?: Occupancy;
   direction: Direction;
+  checkpoint: Checkpoint;
   lamp?: boolean;
   hasLamp?: boolean;
   /** Today's admissions, for the menu. */
