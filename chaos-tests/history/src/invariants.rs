@@ -36,6 +36,7 @@ mod log_order;
 mod order_events;
 mod orders;
 mod paid;
+mod passes;
 pub mod placement;
 mod pools;
 mod prices;

@@ -39,6 +39,7 @@ impl OpKind {
             | Operation::CloseDrawer { .. }
             | Operation::MoveCash { .. }
             | Operation::Owed(_)
+            | Operation::Pass(_)
             | Operation::CancelVisits { .. }
             | Operation::Probe(_)
             | Operation::Relay(_)

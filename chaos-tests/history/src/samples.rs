@@ -1,7 +1,8 @@
 //! Sample units, goods, prices and promo codes. The venues of the model cluster and of the simulator both sell them.
 
 use rotunda_booking::catalogue::{
-    GoodDefinition, GoodKind, PriceLimits, PriceRule, Seller, UnitDefinition, VenueDefinition,
+    GoodDefinition, GoodKind, PassDefinition, PassEntries, PassStart, PriceLimits, PriceRule, Seller, UnitDefinition,
+    VenueDefinition,
 };
 use rotunda_booking::time::Timestamp;
 use rotunda_booking::vouchers::{Discount, DiscountTerms, PromoCode};
@@ -104,5 +105,23 @@ pub fn promo_code(code: &str, discount: Discount, limit: u32) -> PromoCode {
         valid_until: None,
         is_disabled: false,
         created_at: Timestamp(0),
+    }
+}
+
+/// A pass for two days, which begin at most two days after its sale.
+#[must_use]
+pub fn pass(entries: PassEntries, venues: &[String]) -> GoodDefinition {
+    let terms = PassDefinition {
+        venues: venues.to_vec(),
+        products: Vec::new(),
+        use_within_days: 2,
+        days: 2,
+        valid_from: PassStart::FirstScan,
+        entries,
+        id_required: false,
+    };
+    GoodDefinition {
+        pass: Some(terms),
+        ..GoodDefinition::fixed(&entries.as_str().replace('_', "-"), GoodKind::Pass, 3_200)
     }
 }

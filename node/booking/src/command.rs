@@ -9,6 +9,7 @@ use crate::goods::GoodRequest;
 use crate::ids::{BookingId, CommandKey, SlotRef, VenueNo};
 use crate::orders::OrderCommand;
 use crate::owed::OwedCommand;
+use crate::passes::PassCommand;
 use crate::relay::RelayCommand;
 use crate::time::{ServiceDay, Timestamp};
 use crate::vouchers::VoucherCommand;
@@ -371,6 +372,9 @@ pub enum Operation {
         /// The reason, for the audit log.
         note: String,
     },
+    /// Judge the scan of a pass, or record its first entry.
+    #[wire(144, since = V4)]
+    Pass(PassCommand),
     /// Update or settle what buyers and the venue owe each other.
     #[wire(53, since = V4)]
     Owed(OwedCommand),
@@ -446,6 +450,7 @@ impl Operation {
             Self::CloseDrawer { .. } => "close_drawer",
             Self::MoveCash { .. } => "move_cash",
             Self::Owed(command) => command.name(),
+            Self::Pass(command) => command.name(),
             Self::CancelVisits { .. } => "cancel_visits",
             Self::Probe(_) => "probe",
             Self::Order(command) => command.name(),

@@ -8,12 +8,13 @@
 
 use crate::catalogue::GoodKind;
 use crate::codec::wire::Wire;
+use crate::passes::PassView;
 use crate::vouchers::GiftCardCode;
 
 /// The line number of a booking's first good. A booking has at most this many slot lines.
 pub const FIRST_LINE: u16 = 64;
 
-/// Maximum number of goods lines in one booking. Each gift card is a line of its own.
+/// Maximum number of goods lines in one booking. Each gift card or pass is a line of its own.
 pub const MAX_LINES: usize = 32;
 
 /// The index of the good with this line number; `None` for a slot line.
@@ -55,7 +56,7 @@ pub struct GoodView {
     pub name: String,
     /// Kind of good.
     pub kind: GoodKind,
-    /// Quantity; 1 for a gift card.
+    /// Quantity; 1 for a gift card or a pass.
     pub quantity: u32,
     /// Price in minor units, tax included.
     pub unit_price: i64,
@@ -65,6 +66,9 @@ pub struct GoodView {
     pub total: i64,
     /// The line was cancelled individually, and does not count towards the booking's total.
     pub cancelled: bool,
+    /// The ticket of a pass that was sold.
+    #[wire(added = 144)]
+    pub pass: Option<PassView>,
     /// The code of a gift card that was sold. It is worth money, so lists of bookings leave it out.
     pub gift_card: Option<GiftCardCode>,
 }

@@ -35,6 +35,7 @@ mod mutant;
 pub mod orders;
 pub mod outcome;
 pub mod owed;
+pub mod passes;
 pub mod pricing;
 pub mod query;
 pub mod reference;

@@ -11,6 +11,7 @@ use crate::ids::{BookingId, SlotRef, TicketId};
 use crate::orders::{LegView, OrderView};
 use crate::owed::OwedOutcome;
 use crate::pricing::Choice;
+use crate::passes::PassOutcome;
 use crate::relay::RelayOutcome;
 use crate::ticket_key::TicketKeyView;
 use crate::time::Timestamp;
@@ -128,6 +129,9 @@ pub enum Outcome {
     /// A gift card, a promo code, or an order's debit of one.
     #[wire(50)]
     Voucher(Box<VoucherOutcome>),
+    /// The result of a command about a pass.
+    #[wire(144)]
+    Pass(PassOutcome),
     /// The result of a command about owed amounts.
     #[wire(51)]
     Owed(OwedOutcome),
@@ -195,10 +199,12 @@ pub struct BookingView {
 }
 
 impl BookingView {
-    /// Removes the codes of gift cards, for a view that goes to somebody who has not presented the booking's id.
+    /// Removes the codes of gift cards and the tickets of passes, for a view that goes to somebody who has not presented
+    /// the booking's id.
     pub fn hide_gift_cards(&mut self) {
         for good in &mut self.goods {
             good.gift_card = None;
+            good.pass = None;
         }
     }
 }
@@ -264,16 +270,22 @@ pub enum BookingStatus {
 #[repr(u8)]
 pub enum TicketStatus {
     /// Admits its holder.
+    #[wire(since = V1)]
     Valid = 0,
     /// Cancelled or exchanged; does not admit.
+    #[wire(since = V1)]
     Void = 1,
     /// The visitor is in the building.
+    #[wire(since = V1)]
     Inside = 2,
     /// The visitor has left and may come back.
+    #[wire(since = V1)]
     Outside = 3,
     /// The visitor has left and may not come back.
+    #[wire(since = V1)]
     Used = 4,
     /// The slot is over and nobody used the ticket.
+    #[wire(since = V1)]
     NoShow = 5,
 }
 

@@ -15,6 +15,7 @@ use crate::ledger::LedgerLine;
 use crate::orders::{Contact, DueTask, OrderId, OrderView};
 use crate::outcome::{BookingView, DrawerView, SlotView};
 use crate::owed::{OwedPage, OwedQuery};
+use crate::passes::{PassAnswer, PassQuery};
 use crate::relay::{RelayAnswer, RelayQuery};
 use crate::staff::{StaffAnswer, StaffQuery};
 use crate::ticket_key::TicketKeyView;
@@ -126,6 +127,14 @@ pub enum Query {
         from: ServiceDay,
         /// Last service day, inclusive.
         to: ServiceDay,
+    },
+    /// Passes. Needs cluster version 8.
+    #[wire(144)]
+    Pass {
+        /// The venue.
+        venue: VenueNo,
+        /// What to read.
+        query: PassQuery,
     },
     /// What buyers and the venue owe each other. Needs cluster version 8.
     #[wire(35)]
@@ -298,6 +307,7 @@ impl Query {
             | Self::NoShows { venue, .. }
             | Self::Drawer { venue, .. }
             | Self::Owed { venue, .. }
+            | Self::Pass { venue, .. }
             | Self::Audit { venue, .. }
             | Self::Bookings { venue, .. }
             | Self::Tasks { venue, .. }
@@ -471,6 +481,9 @@ pub enum Answer {
     #[wire(33)]
     #[wire(with = crate::codec::variants::drawer)]
     Drawer(DrawerView),
+    /// Passes.
+    #[wire(144)]
+    Pass(PassAnswer),
     /// Owed amounts.
     #[wire(35)]
     Owed(OwedPage),

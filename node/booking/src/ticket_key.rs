@@ -10,6 +10,8 @@
 //! lowest bits of the serial. Verifiers of the first release accept such a code, because they require exactly this
 //! length, and none of their checks depends on the serial.
 //!
+//! The code of a pass has the same fields: see [`crate::passes::PassView::claims`].
+//!
 //! An offline gate checks signature, venue and window with the public keys of its gate bundle. The bundle is a text,
 //! signed as a whole with the newest key. Its lines are: `rotunda-gate-bundle 1`, `venue <id> <number>`, `as-of
 //! <time>`, `days <first> <last>`, `key <number> <public key in hexadecimal>` for each active key, and `void <sequence

@@ -12,7 +12,7 @@ use crate::idempotency::{missing_record, replay, store_reply};
 use crate::machine::{CommandError, Transaction};
 use crate::rows::RowsError;
 use crate::slots::{change_slot, set_slots};
-use crate::{audit_log, drawers, orders, owed, probes, relay, ticket_key, vouchers};
+use crate::{audit_log, drawers, orders, owed, passes, probes, relay, ticket_key, vouchers};
 
 /// The result of applying a command.
 #[expect(clippy::large_enum_variant, reason = "it lives for a moment, on the stack")]
@@ -150,6 +150,7 @@ fn dispatch(transaction: &mut Transaction<'_>, command: &Command) -> Result<Deci
         Operation::OpenDrawer { drawer, float } => drawers::open(transaction, venue, drawer, *float),
         Operation::CloseDrawer { drawer, counted } => drawers::close(transaction, venue, drawer, *counted),
         Operation::MoveCash { drawer, amount, .. } => drawers::move_cash(transaction, venue, drawer, *amount),
+        Operation::Pass(command) => passes::apply(transaction, venue, command),
         Operation::Owed(command) => owed::apply(transaction, venue, command),
         Operation::CancelVisits { visits, bookings } => {
             cancel_visits::cancel_visits(transaction, venue, visits, bookings)

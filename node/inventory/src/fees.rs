@@ -81,6 +81,7 @@ pub(crate) fn line(
         basis: FeeBasis::default(),
         cancelled: false,
         valid_months: None,
+        pass: None,
         gift_card: None,
     })
 }

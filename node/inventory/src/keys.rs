@@ -57,6 +57,16 @@ pub(crate) enum Table {
     Tour = 0x37,
     /// Keys that tickets are signed with.
     TicketKeys = 0x38,
+    /// Terms of passes, by a digest.
+    PassEdition = 0x90,
+    /// Used and void passes at their issuer, by edition and day of the sale.
+    PassState = 0x91,
+    /// Scans of passes at the gate's venue, by day and pass.
+    PassVisit = 0x92,
+    /// The days on which a pass has entered a venue.
+    PassDays = 0x93,
+    /// Number of entries with passes, by service day.
+    PassCounts = 0x94,
     /// Double-entry journal, in log order.
     Ledger = 0x40,
     /// Events, in log order, with those of one entry and venue in one row.
@@ -284,6 +294,15 @@ impl Key {
         Self::venue(Table::Void, venue)
             .with(sortable_day(day))
             .with(seq.to_be_bytes())
+    }
+
+    /// Sequence numbers have 48 bits. The rows in `passes` say what `group` is.
+    pub(crate) fn pass(table: Table, venue: VenueNo, group: u64, pass: TicketNo) -> Self {
+        Self::numbered(table, venue, group).with(((pass.seq << 16) | u64::from(pass.number)).to_be_bytes())
+    }
+
+    pub(crate) fn pass_counts(venue: VenueNo, day: ServiceDay) -> Self {
+        Self::venue(Table::PassCounts, venue).with(sortable_day(day))
     }
 
     pub(crate) fn tour(venue: VenueNo, due: Timestamp, product: u16) -> Self {

@@ -41,6 +41,7 @@ mod mutant;
 mod orders;
 mod outbox;
 mod owed;
+mod passes;
 mod probes;
 pub mod queries;
 mod relay;

@@ -12,7 +12,8 @@ use crate::rows::{ReadRows, RowsError};
 use crate::slots::availability;
 pub use crate::slots::last_days_on_sale;
 use crate::{
-    admission, audit_log, drawers, invoices, ledger, orders, outbox, owed, relay, reports, staff, ticket_key, vouchers,
+    admission, audit_log, drawers, invoices, ledger, orders, outbox, owed, passes, relay, reports, staff, ticket_key,
+    vouchers,
 };
 
 /// Answers one query.
@@ -39,6 +40,7 @@ pub fn answer(rows: &dyn ReadRows, query: &Query) -> Result<Answer, RowsError> {
         Query::Payments { venue, midnights } => reports::payments(rows, *venue, midnights)?,
         Query::NoShows { venue, from, to } => reports::no_shows(rows, *venue, *from, *to)?,
         Query::Drawer { venue, drawer } => drawers::drawer(rows, *venue, drawer)?,
+        Query::Pass { venue, query } => passes::answer(rows, *venue, query)?,
         Query::Owed { venue, query } => Some(owed::answer(rows, *venue, *query)?),
         Query::Audit { venue, after, limit } => audit_log::lines(rows, *venue, *after, *limit)?,
         Query::Bookings {

@@ -10,6 +10,7 @@ use metrics::{Counter, counter};
 use rotunda_booking::codec;
 use rotunda_booking::command::{Command, CommandIdentity, Operation};
 use rotunda_booking::ids::VenueNo;
+use rotunda_booking::passes::PassQuery;
 use rotunda_booking::query::Query;
 use rotunda_overview::HotSlots;
 use rotunda_protocol::frame::{self, CommandRecord, FRAME_TARGET_BYTES};
@@ -150,6 +151,10 @@ impl BookingService {
             | Query::TicketKeys { .. }
             | Query::Drawer { .. }
             | Query::Owed { .. }
+            | Query::Pass {
+                query: PassQuery::Pass(_),
+                ..
+            }
             | Query::Order { .. }
             | Query::OrderNumber { .. }
             | Query::ContactsByReference { .. }
@@ -171,9 +176,11 @@ impl BookingService {
             | Query::Voucher { .. }
             | Query::Staff { .. }
             | Query::Events { .. } => 256 << 10,
-            Query::Availability { .. } | Query::GateBundle { .. } | Query::Footfall { .. } | Query::NoShows { .. } => {
-                1 << 20
-            }
+            Query::Availability { .. }
+            | Query::GateBundle { .. }
+            | Query::Pass { .. }
+            | Query::Footfall { .. }
+            | Query::NoShows { .. } => 1 << 20,
         };
         let units = u32::try_from(bytes / QUERY_UNIT_BYTES).unwrap_or(u32::MAX);
         let permits = Arc::clone(self.budget.queries()).acquire_many_owned(units).await;

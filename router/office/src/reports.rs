@@ -6,6 +6,7 @@
 
 mod csv_table;
 mod footfall;
+mod passes;
 mod payments;
 mod sales;
 mod takings;
@@ -25,6 +26,7 @@ use utoipa_axum::routes;
 
 use self::csv_table::{CsvTable, Format};
 use self::footfall::{FootfallReport, footfall_report};
+use self::passes::{PassesReport, passes_report};
 use self::payments::{PaymentsReport, payments_report};
 use self::sales::{ChannelsReport, RevenueReport, channels_report, revenue_report};
 use self::takings::{SalesReport, daily_report, hourly_report};
@@ -36,6 +38,7 @@ pub(crate) use self::takings::Sales;
 pub(crate) fn routes(routes: Routes) -> Routes {
     routes
         .route(access::SEE_REPORTS, routes!(footfall)) // GET /v1/venues/{venue}/reports/footfall
+        .route(access::SEE_REPORTS, routes!(passes)) // GET /v1/venues/{venue}/reports/passes
         .route(access::SEE_REPORTS, routes!(revenue)) // GET /v1/venues/{venue}/reports/revenue
         .route(access::SEE_REPORTS, routes!(channels)) // GET /v1/venues/{venue}/reports/channels
         .route(access::SEE_REPORTS, routes!(payments)) // GET /v1/venues/{venue}/reports/payments
@@ -105,6 +108,13 @@ report! {
     ///
     /// Days are the service days of the tickets, both inclusive; at most 366 days.
     footfall "/v1/venues/{venue}/reports/footfall" FootfallReport, footfall_report
+}
+
+report! {
+    /// Report the entries with passes, by day and by the venue that sold them.
+    ///
+    /// Days are service days at the venue, both inclusive; at most 366 days. Needs cluster version 8.
+    passes "/v1/venues/{venue}/reports/passes" PassesReport, passes_report
 }
 
 report! {

@@ -459,7 +459,7 @@ async fn apply_to_booking(
         _ => unpaid_holds.update(view),
     }
     if matches!(command.operation, Operation::Confirm { .. } | Operation::Order(_)) && !applied.replayed {
-        let tickets = view.tickets.len() as u64;
+        let tickets = (view.tickets.len() + view.passes().count()) as u64;
         call.state
             .metrics
             .tickets_issued(&view.venue, channel_label(view.channel), tickets);

@@ -26,6 +26,7 @@ use utoipa_axum::routes;
 use self::doors::GateDoor;
 use self::units::GateUnit;
 use crate::catalogue::venues::venue_catalogue;
+use crate::passes::gate_bundle::{self, GatePasses};
 use crate::views::AsOf;
 
 /// Largest number of days in a bundle, because a gate's device keeps it in memory.
@@ -80,6 +81,9 @@ pub(crate) struct GateBundle<'a> {
     /// The units of all products. A ticket without a unit tag, or with one that is not listed, is valid too, but its
     /// unit is unknown.
     units: Vec<GateUnit<'a>>,
+    /// The passes that the venue admits. Missing if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    passes: Option<GatePasses>,
 }
 
 /// The number of people in the building.
@@ -113,7 +117,9 @@ pub(crate) struct Occupancy<'a> {
 /// - no `void` line of the ticket's booking has the ticket's number;
 /// - the gate has not already scanned the ticket itself at this door.
 ///
-/// `GET /v1/venues/{venue}/ticket-keys` describes the bytes of a code.
+/// `GET /v1/venues/{venue}/ticket-keys` describes the bytes of a code. The code of a pass has 0 as the end of its
+/// window, the day of its sale as the start, and its `edition` as the serial; `passes` has its issuer's keys and its
+/// terms.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/gate-bundle", tag = "gates",
     params(
@@ -140,6 +146,7 @@ pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> 
         ));
     };
     let catalogue = venue_catalogue(&call, &slug).await?;
+    let passes = Box::pin(gate_bundle::read(&call, &venue, from)).await?;
     let (definition, mut localizer) = (&catalogue.definition, Localizer::of(&call.headers));
     let bundle = GateBundle {
         text,
@@ -150,6 +157,7 @@ pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> 
         building_capacity: definition.building_capacity,
         exits_scanned: definition.exits_scanned,
         doors: doors::all(definition, &mut localizer),
+        passes,
         units: units::all(definition, &mut localizer),
     };
     Ok(localizer.add_headers(query_json(answered.shard, answered.index, &bundle)))

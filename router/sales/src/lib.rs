@@ -11,6 +11,7 @@ pub mod catalogue;
 pub mod checkout;
 pub mod gates;
 pub mod orders;
+pub mod passes;
 mod tickets;
 pub mod views;
 pub mod vouchers;

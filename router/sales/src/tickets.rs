@@ -1,25 +1,30 @@
 //! Tickets: their state and their QR codes. A ticket's id contains a secret: anyone who knows it may read the ticket.
 
+mod pass;
 mod qr;
 
 use axum::body::Body;
 use axum::response::Response;
 use http::HeaderValue;
 use http::header::CONTENT_TYPE;
-use rotunda_booking::admission::TicketScans;
 use rotunda_booking::outcome::TicketStatus;
+use rotunda_booking::passes::{PassAnswer, PassQuery};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::ticket_key;
 use rotunda_front::access;
+use rotunda_front::backend::Answered;
 use rotunda_front::call::{Call, PathParams, query_json, query_response};
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
+use rotunda_protocol::shard_map::VenueInfo;
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use self::pass::PassVenue;
 use self::qr::QrImageError;
 use crate::gates::admissions::Admission;
+use crate::passes::{Pass, issuer_of};
 use crate::views::{AsOf, TicketStatusName, ticket_status};
 
 /// Adds the routes of this module.
@@ -40,17 +45,24 @@ pub(crate) struct TicketDetails<'a> {
     venue: &'a str,
     /// Serial number within the venue, from 1.
     serial: u64,
-    /// Unit id.
+    /// Unit id; for a pass, the id of its good.
     #[schema(example = "adult")]
     unit: &'a str,
-    /// Slot id.
-    #[schema(example = "general@2027-01-15T10:00+00:00")]
-    slot: String,
+    /// Slot id. Missing for a pass.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "general@2027-01-15T10:00+00:00", nullable = false)]
+    slot: Option<String>,
     status: TicketStatusName,
+    /// Only for a pass.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pass: Option<Pass>,
+    /// Only for a pass: the venues that admit it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    venues: Vec<PassVenue<'a>>,
     window: Window,
     /// Whether the visitor may leave and come back.
     re_entry: bool,
-    /// Scans, in the order in which they were evaluated.
+    /// Scans, in the order in which they were evaluated. Empty for a pass: its scans are stored at each of its venues.
     scans: Vec<Admission>,
     /// Text of the QR code, signed with the venue's newest key. Missing for a void ticket.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -79,14 +91,25 @@ pub(crate) struct Window {
     responses((status = 200, body = TicketDetails)),
 )]
 pub(crate) async fn get(call: Call, PathParams(ticket): PathParams<String>) -> Result<Response, Problem> {
-    let TicketState { scans, shard, index } = query_ticket(&call, &ticket).await?;
+    let (venue, Answered { shard, index, answer }) = query_ticket(&call, &ticket).await?;
+    let scans = match answer {
+        Answer::Ticket(scans) => scans,
+        Answer::Pass(PassAnswer::Pass { record, payload, time }) => {
+            let as_of = AsOf::new(shard, index, Some(time));
+            let body = pass::details(&call, &venue, &record, payload.as_deref(), as_of).await?;
+            return Ok(query_json(shard, index, &body));
+        }
+        _ => return Err(unknown_ticket()),
+    };
     let offset = scans.ticket.slot.offset_minutes;
     let body = TicketDetails {
         id: scans.ticket.id.to_string(),
         venue: &scans.venue,
         serial: scans.ticket.serial,
         unit: &scans.ticket.unit,
-        slot: scans.ticket.slot.to_text(),
+        slot: Some(scans.ticket.slot.to_text()),
+        pass: None,
+        venues: Vec::new(),
         status: ticket_status(scans.ticket.status),
         window: Window {
             from: scans.from.to_rfc3339(offset),
@@ -137,15 +160,20 @@ async fn qr_image(
     content_type: &'static str,
     draw: impl FnOnce(&str) -> Result<Vec<u8>, QrImageError>,
 ) -> Result<Response, Problem> {
-    let TicketState { scans, shard, index } = query_ticket(call, ticket).await?;
-    if scans.ticket.status == TicketStatus::Void {
+    let (_, Answered { shard, index, answer }) = query_ticket(call, ticket).await?;
+    let (status, payload) = match answer {
+        Answer::Ticket(scans) => (scans.ticket.status, scans.payload),
+        Answer::Pass(PassAnswer::Pass { record, payload, .. }) => (record.pass.status, payload),
+        _ => return Err(unknown_ticket()),
+    };
+    if status == TicketStatus::Void {
         return Err(Problem::new(
             Code::TicketVoid,
             "The ticket was cancelled or exchanged, and admits nobody.",
         )
         .issue("{ticket}", "void"));
     }
-    let Some(payload) = &scans.payload else {
+    let Some(payload) = &payload else {
         return Err(Problem::new(
             Code::NoTicketKey,
             "The venue has no key to sign its tickets with.",
@@ -161,23 +189,18 @@ async fn qr_image(
     Ok(query_response(shard, index, response))
 }
 
-/// A ticket with its scans, and the state that they were read from.
-struct TicketState {
-    scans: Box<TicketScans>,
-    shard: u64,
-    index: u64,
-}
-
-async fn query_ticket(call: &Call, ticket: &str) -> Result<TicketState, Problem> {
+/// Reads a ticket or a pass from the venue that sold it.
+async fn query_ticket(call: &Call, ticket: &str) -> Result<(VenueInfo, Answered), Problem> {
     call.parameters([])?;
     let (id, venue) = call.ticket(ticket)?;
-    let answered = call.query(&Query::Ticket { ticket: id }, venue.shard).await?;
-    match answered.answer {
-        Answer::Ticket(scans) => Ok(TicketState {
-            scans,
-            shard: answered.shard,
-            index: answered.index,
-        }),
-        _ => Err(Problem::new(Code::UnknownTicket, "No ticket has this id.").issue("{ticket}", "no such ticket")),
+    let mut answered = call.query(&Query::Ticket { ticket: id }, venue.shard).await?;
+    if matches!(answered.answer, Answer::NotFound) && issuer_of(&*call.shard_map()?, &venue, id).is_some() {
+        let query = PassQuery::Pass(id);
+        answered = call.query(&Query::Pass { venue: id.venue, query }, venue.shard).await?;
     }
+    Ok((venue, answered))
+}
+
+fn unknown_ticket() -> Problem {
+    Problem::new(Code::UnknownTicket, "No ticket has this id.").issue("{ticket}", "no such ticket")
 }

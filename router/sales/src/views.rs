@@ -16,6 +16,7 @@ use utoipa::ToSchema;
 
 use crate::bookings::fees::FeeLine;
 use crate::catalogue::goods::GoodLine;
+use crate::passes::Pass;
 
 /// An amount of money.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -165,7 +166,7 @@ pub(crate) struct Booking<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     ended_at: Option<String>,
-    /// For a confirmed booking: one ticket for each person.
+    /// For a confirmed booking: one ticket for each person, and then one for each pass.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tickets: Vec<Ticket<'a>>,
 }
@@ -224,11 +225,16 @@ pub(crate) struct Ticket<'a> {
     id: String,
     /// Serial number within the venue, from 1.
     serial: u64,
-    /// Unit id.
+    /// Unit id; for a pass, the id of its good.
     unit: &'a str,
-    /// Slot id.
-    slot: String,
+    /// Slot id. Missing for a pass.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    slot: Option<String>,
     status: TicketStatusName,
+    /// Only for a pass.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pass: Option<Pass>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
@@ -290,7 +296,7 @@ impl<'a> From<&'a BookingView> for Booking<'a> {
             expires_at: view.expires_at.map(time),
             confirmed_at: view.confirmed_at.map(time),
             ended_at: view.ended_at.map(time),
-            tickets: view.tickets.iter().map(Ticket::from).collect(),
+            tickets: Ticket::all(view).collect(),
         }
     }
 }
@@ -312,13 +318,29 @@ impl<'a> Line<'a> {
     }
 }
 
+impl<'a> Ticket<'a> {
+    /// The tickets of a booking, and then its passes.
+    pub(crate) fn all(view: &'a BookingView) -> impl Iterator<Item = Self> {
+        let passes = view.passes().map(|(_, good, pass)| Self {
+            id: pass.id.to_string(),
+            serial: pass.serial,
+            unit: &good.good,
+            slot: None,
+            status: ticket_status(pass.status),
+            pass: Some(Pass::new(&good.good, &good.name, pass)),
+        });
+        view.tickets.iter().map(Self::from).chain(passes)
+    }
+}
+
 impl<'a> From<&'a TicketView> for Ticket<'a> {
     fn from(ticket: &'a TicketView) -> Self {
         Self {
             id: ticket.id.to_string(),
             serial: ticket.serial,
             unit: &ticket.unit,
-            slot: ticket.slot.to_text(),
+            slot: Some(ticket.slot.to_text()),
+            pass: None,
             status: ticket_status(ticket.status),
         }
     }

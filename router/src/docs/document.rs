@@ -92,6 +92,7 @@ const OPERATIONS: &[(&str, Method, &str)] = &[
     ("getRevenue", Method::GET, "/v1/venues/{venue}/reports/revenue"),
     ("getChannels", Method::GET, "/v1/venues/{venue}/reports/channels"),
     ("getPayments", Method::GET, "/v1/venues/{venue}/reports/payments"),
+    ("getPassEntries", Method::GET, "/v1/venues/{venue}/reports/passes"),
     ("getNoShows", Method::GET, "/v1/venues/{venue}/reports/no-shows"),
     ("getDrawer", Method::GET, "/v1/venues/{venue}/drawers/{drawer}"),
     ("openDrawer", Method::POST, "/v1/venues/{venue}/drawers/{drawer}/open"),

@@ -159,6 +159,7 @@ async fn the_openapi_document_has_every_route() {
             "GET /v1/venues/{venue}/reports/channels",
             "GET /v1/venues/{venue}/reports/footfall",
             "GET /v1/venues/{venue}/reports/no-shows",
+            "GET /v1/venues/{venue}/reports/passes",
             "GET /v1/venues/{venue}/reports/payments",
             "GET /v1/venues/{venue}/reports/revenue",
             "GET /v1/venues/{venue}/reports/sales",

@@ -26,6 +26,7 @@ mod memory;
 mod money;
 mod orders;
 mod pages;
+mod passes;
 mod prober;
 mod qr;
 mod random_input;
@@ -85,6 +86,7 @@ scripts! {
     catalogue_is_translated
     cities_and_bundles_are_translated
     days_show_what_can_be_booked
+    pass_admits_at_another_museum
     prices_follow_rules
     regions_are_imported_and_exported
     storefront_is_imported_and_shown

@@ -1,5 +1,5 @@
 //! Invariant I6: no ticket is admitted twice, at any combination of gates, unless the product permits re-entry or staff
-//! have annulled a scan.
+//! have annulled a scan. `passes` has the rules for passes.
 //!
 //! The logs are checked first: every decision on a scan must be the one that `gates` computes from all scans of the
 //! ticket. Offline scans therefore give the same result in any order and however often they are uploaded.
@@ -21,6 +21,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::Invariant;
 use super::evidence::{Evidence, Step};
 use super::gates::Gates;
+use super::passes;
 use super::pools::Pools;
 use super::verdict::{Finding, Verdict};
 use crate::lines::{Op, OpKind};
@@ -48,6 +49,7 @@ impl Invariant for Admission {
         // Tickets that gates may admit more than once, because of re-entry or an annulled scan.
         let mut unlimited = FxHashSet::default();
         let mut offline = ScanSet::default();
+        let mut of_passes = Vec::new();
         for (id, shard) in &evidence.shards {
             let (mut pools, mut gates) = (Pools::default(), Gates::default());
             for step in &shard.steps {
@@ -59,8 +61,10 @@ impl Invariant for Admission {
                 unlimited.extend(of_tickets);
             }
             offline.extend(gates.offline_scans());
+            of_passes.push(gates.passes);
         }
         check_answers(evidence, &unlimited, &offline, &mut verdict);
+        passes::check_answers(evidence, &of_passes, &mut verdict);
         if verdict.looked_at.iter().all(|(_, count)| *count == 0) {
             let reason = "not exercised: the history has no scans";
             verdict.not_covered.push(reason.to_owned());
@@ -82,7 +86,7 @@ fn scanned(step: &Step) -> impl Iterator<Item = TicketId> {
 /// Checks that each decision is the expected one, and that one upload accepts each ticket at most once.
 fn check_step(shard: u64, step: &Step, gates: &Gates, verdict: &mut Verdict) {
     let venue = step.command.venue;
-    let mut wrong = Vec::new();
+    let mut wrong = gates.passes.wrong.clone();
     let mut check = |view: &AdmissionView| {
         let expected = gates.verdict(venue, view.ticket, &view.device, view.device_seq);
         if expected != view.verdict {
@@ -112,6 +116,7 @@ fn check_step(shard: u64, step: &Step, gates: &Gates, verdict: &mut Verdict) {
             scans.iter().chain(conflicts).for_each(&mut check);
             wrong.extend(admitted_twice(scans, gates));
         }
+        (_, Some(Outcome::Pass(_))) => verdict.count("commands about passes", 1),
         _ => {}
     }
     for text in wrong {

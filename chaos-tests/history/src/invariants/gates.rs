@@ -28,13 +28,14 @@ use rustc_hash::FxHashMap;
 
 use super::evidence::Step;
 use super::leg_changes::LegChange;
+use super::passes::Passes;
 use super::pools::{Pools, Slot};
 
 /// A scan outside the ticket's validity is refused as `OutsideWindow` if it is at most this many milliseconds too early
 /// or too late, and otherwise as `WrongDay`.
 const SAME_DAY_MARGIN: i64 = 12 * 60 * 60 * 1000;
 /// Number of scans that the cluster stores for one ticket.
-const STORED_SCANS: usize = 64;
+pub(super) const STORED_SCANS: usize = 64;
 const MINUTE: i64 = 60 * 1000;
 const HOUR: i64 = 60 * MINUTE;
 
@@ -46,9 +47,31 @@ pub(super) struct Gates {
     issued: FxHashMap<BookingId, Vec<TicketId>>,
     /// The ticket of each scan. Venue, device and the device's number for the scan identify a scan.
     scans: FxHashMap<(VenueNo, String, u64), TicketId>,
-    /// Visitors who entered minus those who left, by venue, service day of the ticket's slot, and hour of the scan
-    /// since 1970.
-    net_entries: BTreeMap<(VenueNo, ServiceDay, i64), i64>,
+    net_entries: NetEntries,
+    pub(super) passes: Passes,
+}
+
+/// Visitors who entered minus those who left, by venue, service day of the ticket's slot or the pass's entry, and hour
+/// of the scan since 1970.
+pub(super) type NetEntries = BTreeMap<(VenueNo, ServiceDay, i64), i64>;
+
+/// True if a building has no room. Unless the venue scans exits, only visitors who entered in this or the previous hour
+/// of the clock count as inside.
+pub(super) fn is_crowded(
+    net_entries: &NetEntries,
+    (venue, day): (VenueNo, ServiceDay),
+    now: Timestamp,
+    pools: &Pools,
+) -> bool {
+    let Some(definition) = pools.definition(venue) else {
+        return false;
+    };
+    let from = match definition.exits_scanned {
+        Some(true) => i64::MIN,
+        _ => now.0.div_euclid(HOUR) - 1,
+    };
+    let net_entries = net_entries.range((venue, day, from)..=(venue, day, i64::MAX));
+    net_entries.map(|(_, people)| people).sum::<i64>() >= i64::from(definition.building_capacity)
 }
 
 #[derive(Debug)]
@@ -111,6 +134,7 @@ impl Gates {
     /// command.
     pub(super) fn follow(&mut self, step: &Step, pools: &Pools) {
         let venue = step.command.venue;
+        self.passes.follow(step, pools, &mut self.net_entries);
         for change in &step.legs {
             match change {
                 LegChange::Sold(view) => self.issue(view, pools),
@@ -190,6 +214,11 @@ impl Gates {
         })
     }
 
+    /// Like [`Gates::is_admitted`], and also true for a used pass.
+    pub(super) fn is_used(&self, booking: BookingId, lines: &[u16]) -> bool {
+        self.is_admitted(booking, lines) || self.passes.is_used(booking, lines)
+    }
+
     /// True if the ticket permits re-entry.
     pub(super) fn allows_re_entry(&self, ticket: TicketId) -> bool {
         let validity = self.tickets.get(&ticket).and_then(|ticket| ticket.validity);
@@ -256,25 +285,17 @@ impl Gates {
         }
     }
 
-    /// True if this scan would bring one more visitor into a full building. Unless the venue scans exits, only visitors
-    /// who entered in this or the previous hour of the clock count as inside.
+    /// True if this scan would bring one more visitor into a full building.
     fn is_full(&self, admit: &Admit, now: Timestamp, pools: &Pools) -> bool {
         let venue = admit.ticket.venue;
-        let (Some(ticket), Some(definition)) = (self.tickets.get(&admit.ticket), pools.definition(venue)) else {
+        let Some(ticket) = self.tickets.get(&admit.ticket) else {
             return false;
         };
         let is_inside = ticket.net_entries().iter().map(|(_, people)| people).sum::<i64>() > 0;
         if admit.direction == Direction::Exit || is_inside {
             return false;
         }
-        let from = match definition.exits_scanned {
-            Some(true) => i64::MIN,
-            _ => now.0.div_euclid(HOUR) - 1,
-        };
-        let net_entries = self
-            .net_entries
-            .range((venue, ticket.day, from)..=(venue, ticket.day, i64::MAX));
-        net_entries.map(|(_, people)| people).sum::<i64>() >= i64::from(definition.building_capacity)
+        is_crowded(&self.net_entries, (venue, ticket.day), now, pools)
     }
 
     /// A scan by an online gate. If the building is full, the decision `if_full` replaces an acceptance.

@@ -10,6 +10,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
 mod log_builder;
+mod passes;
 
 use rotunda_booking::admission::{AdmissionView, Admit, Direction, Verdict};
 use rotunda_booking::command::{LineRequest, Operation};

@@ -99,6 +99,7 @@ fn describe_step(shard: u64, step: &Step) -> String {
         Operation::Annul { .. } => "annul",
         Operation::AddTicketKey { .. } | Operation::RetireTicketKey { .. } => "change ticket keys",
         Operation::OpenDrawer { .. } | Operation::CloseDrawer { .. } | Operation::MoveCash { .. } => "cash drawer",
+        Operation::Pass(_) => "pass",
         Operation::Owed(command) => command.name(),
         Operation::CancelVisits { .. } => "cancel visits",
         Operation::Probe(_) => "probe",

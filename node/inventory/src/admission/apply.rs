@@ -18,6 +18,7 @@ use super::ticket::Ticket;
 use super::verdicts::{JudgedScan, Judgement, Occupancy, RecordedScan};
 use crate::machine::{CommandError, Transaction};
 use crate::outbox::{self, Event};
+use crate::passes;
 use crate::rows::RowsError;
 
 /// An online check by a gate. `if_full` says what to record if the building is full: that the visitor has to wait, or
@@ -203,6 +204,9 @@ pub(crate) fn annul(
     device_seq: u64,
 ) -> Result<Outcome, CommandError> {
     let catalogue = transaction.known_catalogue(venue)?;
+    if let Some(outcome) = passes::annul(transaction, venue, device, device_seq)? {
+        return Ok(outcome);
+    }
     let unknown = || {
         Refusal::new(
             RefusalCode::UnknownScan,
@@ -243,7 +247,7 @@ fn find_scan(judgement: &Judgement, scans: &[RecordedScan], device: &str, device
     found.copied()
 }
 
-fn check_names(admit: &Admit) -> Result<(), Refusal> {
+pub(crate) fn check_names(admit: &Admit) -> Result<(), Refusal> {
     let fits = |text: &str| (1..=MAX_GATE).contains(&text.len());
     if fits(&admit.gate) && fits(&admit.device) {
         return Ok(());
@@ -333,6 +337,7 @@ fn add(
     *transaction.row_mut::<DeviceScan>(id)? = Some(DeviceScan {
         ticket: admit.ticket,
         direction: admit.direction,
+        pass_period: None,
         counted,
     });
     Ok(())

@@ -15,7 +15,7 @@ use crate::rows::RowsError;
 const EARLIER_HOURS: i64 = 1;
 
 /// Whether the building has room for one more person; returns `if_full` if it has none.
-pub(super) fn check(
+pub(crate) fn check(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
     catalogue: &Catalogue,

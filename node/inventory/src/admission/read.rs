@@ -18,6 +18,7 @@ use super::{doors, verdicts};
 use crate::bookings::{Booking, Record, RecordId, slot_of, ticket_terms, views};
 use crate::catalogue::{Catalogue, VenueRow, read_catalogue};
 use crate::keys::{self, Key};
+use crate::passes;
 use crate::rows::{ReadRows, RowsError};
 use crate::slots::Slot;
 use crate::ticket_key::TicketKeys;
@@ -122,18 +123,22 @@ pub(crate) fn apply_scans(
         };
         doors::extend_validity(ticket, catalogue.product_of(line.product), time);
     }
+    passes::apply_entries(rows, id, booking, time, view)?;
     let was_admitted = |status| {
         matches!(
             status,
             TicketStatus::Inside | TicketStatus::Outside | TicketStatus::Used
         )
     };
-    let mut valid = view
+    let tickets = view
         .tickets
         .iter()
-        .filter(|ticket| ticket.status != TicketStatus::Void)
-        .peekable();
-    if valid.peek().is_some() && valid.all(|ticket| was_admitted(ticket.status)) {
+        .map(|ticket| (ticket.status, was_admitted(ticket.status)));
+    let passes = view.passes().map(|(_, good, pass)| (pass.status, good.has_used_pass()));
+    let valid = tickets
+        .chain(passes)
+        .filter(|(status, _)| *status != TicketStatus::Void);
+    if valid.map(|(_, is_used)| is_used).reduce(|all, is_used| all && is_used) == Some(true) {
         view.status = BookingStatus::Redeemed;
     }
     Ok(())

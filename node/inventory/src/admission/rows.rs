@@ -199,6 +199,9 @@ pub(crate) struct DeviceScan {
     /// The id as scanned. The ticket may be unknown, or belong to another venue.
     pub(crate) ticket: TicketId,
     pub(crate) direction: Direction,
+    /// For a pass: which of its visits has the scan.
+    #[wire(added = 144)]
+    pub(crate) pass_period: Option<ServiceDay>,
     /// Whether the scan is in the ticket's history.
     pub(crate) counted: bool,
 }

@@ -97,10 +97,10 @@ impl Ticket {
         history.passages = self.passages(&judgement, &history.scans);
         let after = history.passages.clone();
         for passage in before {
-            self.count(transaction, passage, u32::checked_sub)?;
+            passage.count(transaction, self.no.venue, self.product, u32::checked_sub)?;
         }
         for passage in after {
-            self.count(transaction, passage, u32::checked_add)?;
+            passage.count(transaction, self.no.venue, self.product, u32::checked_add)?;
         }
         Ok(())
     }
@@ -156,30 +156,37 @@ impl Ticket {
         occupancy::check(transaction, self.no.venue, catalogue, self.day, if_full)
     }
 
-    /// Adds a passage to the footfall of its hour, or removes it: `change` adds to a count or subtracts from it.
-    fn count(
+    pub(super) fn view(&self, scans: &[RecordedScan], judged: JudgedScan) -> AdmissionView {
+        super::views::admission(self.id, Some(self.admits.clone()), scans, judged)
+    }
+}
+
+impl Passage {
+    /// Adds the passage to the footfall of its hour, or removes it: `change` adds to a count or subtracts from it.
+    pub(crate) fn count(
         &self,
         transaction: &mut Transaction<'_>,
-        passage: Passage,
+        venue: VenueNo,
+        product: u16,
         change: fn(u32, u32) -> Option<u32>,
     ) -> Result<(), RowsError> {
         let hour = FootfallId {
-            venue: self.no.venue,
-            day: passage.day,
-            hour: passage.hour,
+            venue,
+            day: self.day,
+            hour: self.hour,
         };
         let row = transaction.row_mut::<Footfall>(hour)?.get_or_insert_default();
-        let found = row.0.binary_search_by_key(&self.product, |footfall| footfall.product);
+        let found = row.0.binary_search_by_key(&product, |footfall| footfall.product);
         let position = found.unwrap_or_else(|position| {
-            row.0.insert(position, ProductFootfall::zero(self.product));
+            row.0.insert(position, ProductFootfall::zero(product));
             position
         });
         let footfall = &mut row.0[position];
-        let entry = passage.direction == Direction::Entry;
+        let entry = self.direction == Direction::Entry;
         let counts = [
             (&mut footfall.entered, entry),
             (&mut footfall.left, !entry),
-            (&mut footfall.visitors, passage.new),
+            (&mut footfall.visitors, self.new),
         ];
         for (count, _) in counts.into_iter().filter(|(_, is_affected)| *is_affected) {
             *count = change(*count, 1).ok_or_else(|| {
@@ -190,9 +197,5 @@ impl Ticket {
         row.0
             .retain(|footfall| *footfall != ProductFootfall::zero(footfall.product));
         Ok(())
-    }
-
-    pub(super) fn view(&self, scans: &[RecordedScan], judged: JudgedScan) -> AdmissionView {
-        super::views::admission(self.id, Some(self.admits.clone()), scans, judged)
     }
 }

@@ -13,6 +13,7 @@ use crate::keys::Key;
 use crate::machine::Transaction;
 use crate::orders::about_order;
 use crate::owed::about_owed;
+use crate::passes::about_pass;
 use crate::relay::about_relay;
 use crate::rows::RowsError;
 use crate::vouchers::about_voucher;
@@ -132,6 +133,7 @@ fn about(slug: &str, command: &Command, outcome: &Outcome) -> String {
         Operation::Cancel { booking: id, lines, .. } => format!("{} lines {lines:?}", booking(id)),
         Operation::Expire { .. } | Operation::Probe(_) => String::new(),
         Operation::Order(order) => about_order(slug, order, outcome),
+        Operation::Pass(pass) => about_pass(pass),
         Operation::Voucher(voucher) => about_voucher(voucher, outcome),
         Operation::Relay(relay) => about_relay(command.venue, relay, outcome),
         Operation::Admit(admit) | Operation::LetIn(admit) | Operation::Waive { admit, .. } => ticket(&admit.ticket),

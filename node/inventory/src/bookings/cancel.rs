@@ -18,7 +18,7 @@ use crate::catalogue::Catalogue;
 use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::outbox::{self, Event};
-use crate::{goods, orders};
+use crate::{goods, orders, passes};
 
 pub(crate) fn cancel(
     transaction: &mut Transaction<'_>,
@@ -63,6 +63,7 @@ pub(crate) fn must_be_cancellable(
         must_not_have_begun(booking, selected, transaction.now)?;
     }
     must_not_be_admitted(transaction, id, booking, selected)?;
+    passes::must_be_unused(transaction, id, booking, selected)?;
     if booking.remaining_lines().any(|(line, _)| selected(line)) {
         check_remaining_lines(&catalogue, booking, selected)?;
         super::hold::check_rest(&catalogue, booking, selected, by_staff)?;
@@ -204,6 +205,7 @@ pub(crate) fn cancel_lines(
     for (_, line) in booking.remaining_lines().filter(|(line, _)| selected(*line)) {
         transaction.move_places(&catalogue, slot_of(id.venue, line), line.places(), PlaceMove::Cancel)?;
     }
+    passes::void(transaction, id, booking, &selected)?;
     goods::withdraw_gift_cards(transaction, booking, &selected)?;
     // If one account settles the whole amount, the lines are posted to it directly.
     let (money, settled) = if booking.order.is_some() {

@@ -14,7 +14,7 @@ use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::mutant::mutant;
 use crate::outbox::{self, Event};
-use crate::{drawers, goods};
+use crate::{drawers, goods, passes};
 
 pub(crate) fn confirm(
     transaction: &mut Transaction<'_>,
@@ -120,6 +120,7 @@ pub(crate) fn sell(
     booking.status = BookingStatus::Confirmed;
     booking.confirmed_at = Some(transaction.now);
     booking.nonce = nonce;
+    passes::issue(transaction, id.venue, booking)?;
     let posted = BookingPosting {
         reason: Reason::Sale,
         booking: id.seq,

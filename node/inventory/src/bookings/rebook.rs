@@ -261,8 +261,14 @@ fn must_differ(booking: &Booking, sold: &[Line]) -> Result<(), Refusal> {
 /// The number of the first new ticket. Ticket numbers of a booking are never reused.
 fn next_number(booking: &Booking) -> Result<u16, Refusal> {
     let next = u64::from(booking.first_number) + booking.issue().new_tickets();
-    // The numbers of all new tickets, as many as a booking may have, must fit into a `u16`.
-    u16::try_from(next + hold::MAX_PERSONS)
+    // The numbers of all new tickets, as many as a booking may have, must fit into a `u16`, below those of its passes.
+    let has_passes = booking.goods().iter().any(|good| good.pass.is_some());
+    let reserved = if has_passes {
+        u16::MAX - rotunda_booking::passes::FIRST_NUMBER
+    } else {
+        0
+    };
+    u16::try_from(next + hold::MAX_PERSONS + u64::from(reserved))
         .map(|_| next as u16)
         .map_err(|_| {
             Refusal::new(

@@ -15,6 +15,7 @@ use super::ticket_issue::{IssuedTicket, TicketIssue};
 use crate::catalogue::{Catalogue, VenueRow};
 use crate::keys::Key;
 use crate::mutant::mutant;
+use crate::passes;
 use crate::rows::RowsError;
 use crate::values::damaged;
 
@@ -33,7 +34,7 @@ pub(crate) fn booking(venue: &VenueRow, id: RecordId, booking: &Booking) -> Book
         channel: booking.channel,
         currency: venue.currency.clone(),
         lines: booking.lines.iter().map(|line| line_view(venue, line)).collect(),
-        goods: goods(venue, booking).collect(),
+        goods: passes::add_views(id, booking, goods(venue, booking).collect()),
         total: booking.total(),
         created_at: booking.created_at,
         expires_at: held.then_some(booking.deadline),
@@ -118,6 +119,7 @@ pub(crate) fn goods(venue: &VenueRow, booking: &Booking) -> impl Iterator<Item =
         tax: good.tax,
         total: good.total,
         cancelled: good.cancelled,
+        pass: None,
         gift_card: good.gift_card,
     })
 }
@@ -180,7 +182,7 @@ pub(crate) fn ticket<'a>(venue: &VenueRow, id: TicketId, booking: &'a Booking) -
 /// The secret in a ticket's id: the first eight bytes of SHA-256 over the nonce (a random value that came with the
 /// confirmation or rebooking), the booking's secret and the ticket's number. A ticket reveals nothing about the other
 /// tickets or the booking.
-fn ticket_secret(nonce: u64, booking: u64, number: u16) -> u64 {
+pub(crate) fn ticket_secret(nonce: u64, booking: u64, number: u16) -> u64 {
     let mut hasher = Sha256::new();
     hasher.update(nonce.to_be_bytes());
     hasher.update(booking.to_be_bytes());

@@ -9,6 +9,7 @@ use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
 use super::rows::{Catalogue, VenueRow};
 use crate::bookings::MAX_PERSONS;
 use crate::machine::{CommandError, Transaction};
+use crate::passes;
 
 pub(crate) fn import_venue(
     transaction: &mut Transaction<'_>,
@@ -30,7 +31,7 @@ pub(crate) fn import_venue(
         revision,
         names: Vec::new(),
     };
-    if let Some(before) = before {
+    if let Some(before) = &before {
         let sold = transaction.counters(venue).bookings > 0;
         check_change(&before.definition, definition, sold)?;
         row.names.clone_from(&before.row.names);
@@ -38,6 +39,10 @@ pub(crate) fn import_venue(
     let catalogue = Catalogue::new(row, definition.clone())
         .ok_or_else(|| conflict("the venue has had more product and unit ids than can be numbered"))?;
     transaction.set_catalogue(venue, catalogue)?;
+    if let Some(before) = before {
+        passes::publish(transaction, venue, &before.definition, false)?;
+    }
+    passes::publish(transaction, venue, definition, true)?;
     Ok(Outcome::Imported {
         revision,
         changed: true,

@@ -10,6 +10,7 @@ use rotunda_booking::outcome::{LineProblem, Refusal, RefusalCode};
 use crate::bookings::{Booking, Good, RecordId};
 use crate::catalogue::Catalogue;
 use crate::machine::{CommandError, Transaction};
+use crate::passes::SoldPass;
 use crate::vouchers::gift_cards;
 
 /// A requested good with its index in the catalogue.
@@ -172,6 +173,7 @@ fn priced(catalogue: &Catalogue, line: &Resolved<'_>, quantity: u32) -> Result<G
         basis: Default::default(),
         cancelled: false,
         valid_months: line.good.valid_months,
+        pass: SoldPass::of(line.good),
         gift_card: None,
     })
 }

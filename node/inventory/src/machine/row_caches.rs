@@ -22,6 +22,7 @@ use crate::keys::{self, Key, Table};
 use crate::ledger::{LedgerSums, SumsStart};
 use crate::orders::{ContactRevision, ContactRow, TaskRow};
 use crate::owed::LinesRead;
+use crate::passes::{PassCounts, PassDays, PassEdition, PassState, PassVisit};
 use crate::relay::{Deliveries, VisitId, VisitRow};
 use crate::rows::{Rows, RowsError};
 use crate::ticket_key::TicketKeys;
@@ -45,6 +46,11 @@ pub(crate) struct RowCaches {
     devices: Cache<DeviceScan>,
     footfall: Cache<Footfall>,
     voids: Cache<VoidTickets>,
+    pass_editions: Cache<PassEdition>,
+    pass_states: Cache<PassState>,
+    pass_visits: Cache<PassVisit>,
+    pass_days: Cache<PassDays>,
+    pass_counts: Cache<PassCounts>,
     tours: Cache<Tour>,
     keys: Cache<TicketKeys>,
     ledger_sums: Cache<LedgerSums>,
@@ -111,6 +117,11 @@ cached_rows! {
     DeviceScan devices KEPT;
     Footfall footfall KEPT;
     VoidTickets voids KEPT;
+    PassEdition pass_editions KEPT_LARGE;
+    PassState pass_states KEPT_MEDIUM;
+    PassVisit pass_visits KEPT_MEDIUM;
+    PassDays pass_days KEPT_MEDIUM;
+    PassCounts pass_counts KEPT_MEDIUM;
     Tour tours KEPT;
     TicketKeys keys KEPT;
     LedgerSums ledger_sums KEPT_MEDIUM;

@@ -11,6 +11,7 @@ use rotunda_booking::time::{HOUR, ServiceDay, Timestamp};
 use crate::admission::Footfall;
 use crate::catalogue::{Catalogue, read_catalogue};
 use crate::keys::{self, Key};
+use crate::passes::footfall_name;
 use crate::rows::{ReadRows, RowsError};
 use crate::slots::{Slot, SlotId, slots_of};
 use crate::values::{read_clock, scan_rows};
@@ -37,7 +38,7 @@ pub(crate) fn footfall(
             day,
             hour: Timestamp(hour * HOUR),
             offset_minutes: offsets.get(&day).copied().unwrap_or_default(),
-            product: catalogue.row.name(footfall.product).to_owned(),
+            product: footfall_name(&catalogue.row, footfall.product).to_owned(),
             entered: footfall.entered,
             left: footfall.left,
             visitors: footfall.visitors,

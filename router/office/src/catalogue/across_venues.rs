@@ -4,6 +4,7 @@
 //! - No two venues with the same tax number have the same series of invoices.
 //! - A bundle's id is unique in the cluster.
 //! - All venues of a bundle have it.
+//! - A pass names only venues of its network. An edit may give passes only the venues that its token covers.
 //!
 //! A new clash is refused. One that is stored already gives a note, so that nobody can block the imports of another
 //! network. Venues are in different shards, so two imports at the same moment can still both succeed.
@@ -11,10 +12,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::TryStreamExt;
-use rotunda_booking::catalogue::{BundleDefinition, NetworkDefinition, Seller, VenueDefinition};
+use rotunda_booking::catalogue::{BundleDefinition, NetworkDefinition, PassDefinition, Seller, VenueDefinition};
 use rotunda_front::call::Call;
 use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_protocol::shard_map::{ShardMap, VenueInfo};
+use rotunda_sales::passes::may_admit;
 
 use super::check::{invalid, lacking};
 use super::export::definitions;
@@ -61,8 +63,78 @@ fn same_series<'a>(venue: &VenueDefinition, others: &'a Venues) -> Option<&'a St
         .map(|(id, _)| id)
 }
 
-/// Refuses an edit that gives a venue the invoice numbers of another one.
+/// Refuses an edit that lets a pass into a venue of another network, or into one that the token does not cover. New
+/// terms count like new venues: a manager must not turn a day at another museum into a year.
+fn check_edited_passes(call: &Call, before: &VenueDefinition, after: &VenueDefinition) -> Result<(), Problem> {
+    let (map, issuer) = (call.shard_map()?, call.venue(&after.slug, "{venue}")?);
+    let terms = |pass: &PassDefinition| PassDefinition {
+        venues: Vec::new(),
+        ..pass.clone()
+    };
+    let (mut unknown, mut forbidden) = (Vec::new(), Vec::new());
+    for (n, good) in after.goods.iter().enumerate() {
+        let Some(pass) = &good.pass else { continue };
+        let stored = before.good(&good.slug).and_then(|stored| stored.pass.as_ref());
+        let agreed = stored.filter(|stored| terms(stored) == terms(pass));
+        for id in pass
+            .venues
+            .iter()
+            .filter(|id| agreed.is_none_or(|agreed| !agreed.venues.contains(id)))
+        {
+            let pointer = format!("/goods/{n}/venues");
+            match map.venue(id).filter(|venue| may_admit(&issuer, venue)) {
+                None => unknown.push(not_in_network(pointer, id)),
+                Some(venue) if call.is_allowed_at(venue) => {}
+                Some(_) => forbidden.push(Issue::new(pointer, format!("the token does not cover `{id}`"))),
+            }
+        }
+    }
+    if !unknown.is_empty() {
+        return Err(invalid(Code::InvalidCatalogue, unknown));
+    }
+    if forbidden.is_empty() {
+        return Ok(());
+    }
+    let detail = "Only a manager of a venue can add it to a pass, or change the terms on which it admits one. Nothing \
+                  was changed; ask a manager of the whole network.";
+    Err(Problem::new(Code::Forbidden, detail).issues(forbidden))
+}
+
+/// Refuses a file with a pass for a venue that is neither in the file nor in its network.
+pub(super) fn check_imported_passes(call: &Call, network: &NetworkDefinition) -> Result<(), Problem> {
+    let ids: BTreeSet<&String> = network.venues.iter().map(|venue| &venue.slug).collect();
+    let mut issues = Vec::new();
+    for (v, venue) in network.venues.iter().enumerate() {
+        for (n, good) in venue.goods.iter().enumerate() {
+            for id in good
+                .pass
+                .iter()
+                .flat_map(|pass| &pass.venues)
+                .filter(|id| !ids.contains(id))
+            {
+                if call.shard_map()?.venue(id).and_then(|stored| stored.network.as_deref()) != Some(network.id.as_str())
+                {
+                    issues.push(not_in_network(format!("/venues/{v}/goods/{n}/venues"), id));
+                }
+            }
+        }
+    }
+    match issues.is_empty() {
+        true => Ok(()),
+        false => Err(invalid(Code::InvalidCatalogue, issues)),
+    }
+}
+
+fn not_in_network(pointer: String, id: &str) -> Issue {
+    Issue::new(
+        pointer,
+        format!("the network has no venue `{id}`; correct the id, or import that venue first"),
+    )
+}
+
+/// Refuses an edit that gives a venue the invoice numbers of another one, or a pass a venue that it may not have.
 pub(super) async fn check_edit(call: &Call, before: &VenueDefinition, after: &VenueDefinition) -> Result<(), Problem> {
+    check_edited_passes(call, before, after)?;
     if after.seller.is_none() || numbering(after) == numbering(before) {
         return Ok(());
     }

@@ -109,6 +109,7 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
         Problem::new(Code::Internal, "The router failed to parse the catalogue.")
     })??;
     auth::authorize_for(&call.caller, Some(&network.id))?;
+    across_venues::check_imported_passes(&call, &network)?;
     let slugs: Vec<String> = network.venues.iter().map(|venue| venue.slug.clone()).collect();
     let venues: Vec<(String, Option<String>)> = slugs.iter().cloned().zip(regions).collect();
     // A file without regions needs no map yet: the call below waits for one.

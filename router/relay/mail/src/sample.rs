@@ -190,6 +190,7 @@ impl Sample {
             tax,
             total: unit_price * i64::from(quantity),
             cancelled: false,
+            pass: None,
             gift_card: None,
         };
         self.order.goods = vec![

@@ -7,7 +7,7 @@ use rotunda_booking::time::Timestamp;
 
 use crate::bookings::fees::FeeLine;
 use crate::catalogue::goods::GoodLine;
-use crate::views::{channel_label, ticket_label};
+use crate::views::{Ticket, channel_label, ticket_label};
 
 /// Enough for a booking with two lines, in bytes.
 const INITIAL_CAPACITY: usize = 1024;
@@ -61,7 +61,10 @@ pub(crate) fn write(view: &BookingView) -> String {
             push_time(&mut json, name, at, view.offset_minutes);
         }
     }
-    if !view.tickets.is_empty() {
+    if view.passes().next().is_some() {
+        json.push_str(",\"tickets\":");
+        json.push_str(&serde_json::to_string(&Vec::from_iter(Ticket::all(view))).unwrap_or_default());
+    } else if !view.tickets.is_empty() {
         json.push_str(",\"tickets\":[");
         for (n, ticket) in view.tickets.iter().enumerate() {
             if n > 0 {
@@ -233,6 +236,7 @@ mod tests {
             tax: total / 10,
             total,
             cancelled,
+            pass: None,
             gift_card: None,
         })
     }

@@ -5,34 +5,32 @@
 //! response sends the same scan again, and needs no Idempotency-Key. This module checks the signature of a QR code; the
 //! venue's shard decides whether the ticket admits a visitor.
 
+mod commands;
 mod response;
 
 use axum::body::Bytes;
 use axum::response::Response;
-use futures::{StreamExt, TryStreamExt, stream};
 use http::StatusCode;
-use rotunda_booking::admission::{Admit, Checkpoint, Direction, MAX_GATE, MAX_MERGED, Scan};
+use rotunda_booking::admission::{Admit, Checkpoint, Direction, MAX_GATE, MAX_MERGED};
 use rotunda_booking::command::{Command, Operation};
-use rotunda_booking::ids::{CommandKey, VenueNo};
-use rotunda_booking::outcome::{Outcome, RefusalCode};
+use rotunda_booking::outcome::Outcome;
+use rotunda_booking::passes::PassOutcome;
 use rotunda_booking::time::Timestamp;
 use rotunda_front::body;
 use rotunda_front::call::{Call, json};
-use rotunda_front::idempotency::Fingerprint;
 use rotunda_front::problem::{Code, Issue, Problem};
-use rotunda_protocol::version::WAIVERS;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
 
+use self::commands::merge_tickets;
 use self::response::rejected_scan;
 use super::doors::{self, Known};
 use super::scanned_code::{ScannedCode, identify};
+use crate::passes::issuer_of;
+use crate::passes::scans::{self as pass_scans, ShownPass};
 
+pub(crate) use self::commands::{GateScan, Results, reused_number};
 pub(crate) use self::response::Admission;
-
-/// Number of overrides of one batch that are sent to the shard at once. The others wait.
-const CONCURRENT_OVERRIDES: usize = 32;
 
 /// The direction of a visitor at a gate.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, ToSchema)]
@@ -200,19 +198,25 @@ pub(crate) async fn admit(call: Call, bytes: Bytes) -> Result<Response, Problem>
         device_seq: request.device_seq,
         direction: request.direction.into(),
     };
-    let command = scan_command(&call, venue.number, admit, checkpoint, request.let_in, None)?;
+    let scan = GateScan {
+        admit,
+        checkpoint,
+        let_in: request.let_in,
+        scanned_at: None,
+    };
+    if let Some(pass) = ShownPass::find(&call, &venue, ticket).await? {
+        let (admission, applied) = Box::pin(pass.admit(&scan)).await?;
+        let response = json(StatusCode::OK, &admission);
+        return Ok(match applied {
+            Some(applied) => applied.with_commit_headers(response),
+            None => response,
+        });
+    }
+    let command = scan.ticket_command(&call, venue.number)?;
     let applied = call
         .apply(&command, "/v1/admissions", |_, _| "/ticket".to_owned())
-        .await;
-    // The scan's identity is its idempotency key. If the key was used for another scan, the device has reused a number.
-    let applied = applied.map_err(|problem| match problem.code() {
-        Code::IdempotencyKeyReused => Problem::new(
-            Code::DeviceSeqReused,
-            "The device already used this device_seq for another scan. Give each scan a new number.",
-        )
-        .issue("/device_seq", "already used"),
-        _ => problem,
-    })?;
+        .await
+        .map_err(reused_number)?;
     let Outcome::Admission(view) = &applied.outcome else {
         return Err(applied.unexpected_outcome());
     };
@@ -238,11 +242,8 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
     }
     let mut issues = Vec::new();
     let mut scans = Vec::with_capacity(sent.len());
-    // `positions`: the position in the request of each scan in the command. `rejected`: scans that are not in the
-    // command, because their code is forged or unreadable.
-    let mut positions = Vec::with_capacity(sent.len());
+    // Scans whose code is forged or unreadable are not stored.
     let mut rejected = Vec::new();
-    let mut overrides = Vec::new();
     for (n, mut scan) in sent.into_iter().enumerate() {
         let checkpoint = Checkpoint {
             products: std::mem::take(&mut scan.products),
@@ -262,19 +263,23 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
         };
         match identify(&call, &venue, &scan.ticket).await? {
             ScannedCode::Ticket(ticket) => {
-                positions.push(n);
-                let stored = Scan {
-                    admit: Admit {
-                        ticket,
-                        gate: scan.gate,
-                        device: scan.device,
-                        device_seq: scan.device_seq,
-                        direction: scan.direction.into(),
-                    },
-                    at,
+                let admit = Admit {
+                    ticket,
+                    gate: scan.gate,
+                    device: scan.device,
+                    device_seq: scan.device_seq,
+                    direction: scan.direction.into(),
                 };
-                overrides.extend(scan.let_in.then(|| (stored.clone(), checkpoint.clone())));
-                scans.push((stored, checkpoint));
+                let (let_in, scanned_at) = (scan.let_in, Some(at));
+                scans.push((
+                    n,
+                    GateScan {
+                        admit,
+                        checkpoint,
+                        let_in,
+                        scanned_at,
+                    },
+                ));
             }
             ScannedCode::Invalid(reason) => rejected.push((n, reason, scan)),
         }
@@ -287,32 +292,21 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
         )
         .issues(issues));
     }
-    let operation = merge_operation(&call, scans)?;
-    if has_waivers(&call)? {
-        store_overrides(&call, venue.number, overrides).await?;
+    // Tickets come first, so that they are stored even if the issuer of a pass does not answer.
+    let (map, mut results) = (call.shard_map()?, Results::default());
+    let (tickets, passes) = scans
+        .into_iter()
+        .partition(|(_, scan)| issuer_of(&map, &venue, scan.admit.ticket).is_none());
+    let mut applied = merge_tickets(&call, venue.number, tickets, &mut results).await?;
+    if !passes.is_empty() {
+        let tickets = Box::pin(pass_scans::merge(&call, &venue, passes, &mut results)).await?;
+        // Also without scans, for a commit token that covers the passes.
+        applied = merge_tickets(&call, venue.number, tickets, &mut results).await?;
     }
-    let command = Command {
-        // Idempotent by content: merging the same scans again changes nothing.
-        key: None,
-        fingerprint: 0,
-        venue: venue.number,
-        actor: None,
-        operation,
-    };
-    let pointer_of = |code, line: u16| {
-        let n = positions.get(usize::from(line)).copied().unwrap_or_default();
-        match code {
-            RefusalCode::DeviceSeqReused => format!("/scans/{n}/device_seq"),
-            _ => format!("/scans/{n}"),
-        }
-    };
-    let applied = call.apply(&command, "/v1/admissions/batch", pointer_of).await?;
-    let Outcome::Merged { scans, conflicts } = &applied.outcome else {
-        return Err(applied.unexpected_outcome());
-    };
-    let mut answered: Vec<(usize, Admission)> =
-        positions.iter().copied().zip(scans.iter().map(Admission::of)).collect();
-    let mut conflicts: Vec<Admission> = conflicts.iter().map(Admission::of).collect();
+    let Results {
+        scans: mut answered,
+        mut conflicts,
+    } = results;
     for (n, reason, scan) in rejected {
         let answer = || {
             let (gate, device) = (scan.gate.clone(), scan.device.clone());
@@ -357,87 +351,19 @@ pub(crate) async fn annul(call: Call, bytes: Bytes) -> Result<Response, Problem>
     };
     let pointer_of = |_, _| "/device_seq".to_owned();
     let applied = call.apply(&command, "/v1/admissions/annul", pointer_of).await?;
-    let Outcome::Admission(view) = &applied.outcome else {
-        return Err(applied.unexpected_outcome());
+    let admission = match &applied.outcome {
+        Outcome::Admission(view) => Admission::of(view),
+        Outcome::Pass(PassOutcome::Scanned(scanned)) => {
+            match ShownPass::find(&call, &venue, scanned.scan.ticket).await? {
+                Some(mut pass) => {
+                    Box::pin(pass.report(scanned)).await?;
+                    let response = json(StatusCode::OK, &pass.admission(&scanned.scan));
+                    return Ok(pass.last_write(applied).with_commit_headers(response));
+                }
+                None => Admission::of(&scanned.scan),
+            }
+        }
+        _ => return Err(applied.unexpected_outcome()),
     };
-    Ok(applied.with_commit_headers(json(StatusCode::OK, &Admission::of(view))))
-}
-
-/// Whether all nodes know [`Operation::Waive`].
-fn has_waivers(call: &Call) -> Result<bool, Problem> {
-    Ok(call.shard_map()?.cluster_version() >= WAIVERS)
-}
-
-/// An upload, in the form of the first release unless a gate has products or a door.
-fn merge_operation(call: &Call, scans: Vec<(Scan, Checkpoint)>) -> Result<Operation, Problem> {
-    if scans.iter().all(|(_, checkpoint)| checkpoint.is_default()) {
-        let scans = scans.into_iter().map(|(scan, _)| scan).collect();
-        return Ok(Operation::MergeScans { scans });
-    }
-    doors::check_version(call)?;
-    Ok(Operation::MergeScansAt { scans })
-}
-
-/// Stores the offline scans whose visitors staff let in. Each is a command of its own, and so a line in the audit log.
-/// Refusals are ignored: merging the whole batch afterwards reports them, and the results of these scans.
-async fn store_overrides(call: &Call, venue: VenueNo, scans: Vec<(Scan, Checkpoint)>) -> Result<(), Problem> {
-    let store = |(Scan { admit, at }, checkpoint)| async move {
-        let command = scan_command(call, venue, admit, checkpoint, true, Some(at))?;
-        call.submit(&command).await.map(drop)
-    };
-    let stored = stream::iter(scans).map(store).buffered(CONCURRENT_OVERRIDES);
-    stored.try_collect().await
-}
-
-/// The command for one scan. Its key and fingerprint do not depend on the time, so an online request that got no
-/// response can be repeated in a batch.
-fn scan_command(
-    call: &Call,
-    venue: VenueNo,
-    admit: Admit,
-    checkpoint: Checkpoint,
-    let_in: bool,
-    scanned_at: Option<Timestamp>,
-) -> Result<Command, Problem> {
-    let mut fingerprint = Fingerprint::of("admit");
-    fingerprint
-        .text(&admit.ticket.to_string())
-        .number(admit.direction as u64);
-    if let_in {
-        fingerprint.text("let in");
-    }
-    if let Some(door) = &checkpoint.door {
-        fingerprint.text("door").text(door);
-    }
-    Ok(Command {
-        key: Some(scan_key(venue, &admit.device, admit.device_seq)),
-        fingerprint: fingerprint.hash64(),
-        venue,
-        // The scans of gates are not audited, but every override is.
-        actor: let_in.then(|| call.token_actor()).flatten(),
-        operation: match let_in {
-            _ if !checkpoint.is_default() => Operation::AdmitAt {
-                admit: Box::new(admit),
-                checkpoint: Box::new(checkpoint),
-                let_in,
-                scanned_at,
-            },
-            false => Operation::Admit(admit),
-            true if has_waivers(call)? => Operation::Waive { admit, scanned_at },
-            true => Operation::LetIn(admit),
-        },
-    })
-}
-
-/// The idempotency key of a scan. A cryptographic digest, so that nobody can construct two scans with the same key.
-fn scan_key(venue: VenueNo, device: &str, device_seq: u64) -> CommandKey {
-    let mut digest = Sha256::new();
-    digest.update(b"rotunda scan 1\0");
-    digest.update(venue.0.to_be_bytes());
-    digest.update(device_seq.to_be_bytes());
-    digest.update(device.as_bytes());
-    let bytes: [u8; 32] = digest.finalize().into();
-    let mut key = [0; 16];
-    key.copy_from_slice(&bytes[..16]);
-    CommandKey(key)
+    Ok(applied.with_commit_headers(json(StatusCode::OK, &admission)))
 }

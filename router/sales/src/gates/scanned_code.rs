@@ -12,6 +12,8 @@ use rotunda_front::folded_text::typed_code;
 use rotunda_front::problem::Problem;
 use rotunda_protocol::shard_map::VenueInfo;
 
+use crate::passes::issuer_of;
+
 /// The ticket that a scanned text names.
 pub enum ScannedCode {
     /// The text names this ticket. Only the shard knows whether it exists.
@@ -36,13 +38,14 @@ const KEYBOARDS: [(&str, &str); 5] = [
 ///
 /// A code of this venue must be signed with one of the venue's keys. A retired key is accepted here: the ticket id in
 /// the code contains a secret, and the shard will check it. A code of another venue is not verified, because the shard
-/// rejects it as `wrong_venue` anyway.
+/// rejects it as `wrong_venue` anyway, unless it may be a pass.
 pub async fn identify(call: &Call, venue: &VenueInfo, text: &str) -> Result<ScannedCode, Problem> {
     let text = text.trim();
     let as_printed = ticket_key::from_text(text).ok();
     if let Some(payload) = &as_printed {
         if let Ok(Claims { ticket, .. }) = Claims::read(payload)
             && ticket.venue != venue.number
+            && issuer_of(&*call.shard_map()?, venue, ticket).is_none()
         {
             return Ok(ScannedCode::Ticket(ticket));
         }

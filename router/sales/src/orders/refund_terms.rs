@@ -51,7 +51,11 @@ impl<'a> RefundTerms<'a> {
             lines.extend((first..).zip(&booking.lines).filter(|(_, line)| !line.cancelled));
             if booking.channel != Channel::Counter && !order.state.was_paid_at_counter() {
                 let numbered = (FIRST_LINE..).zip(&booking.goods);
-                goods.extend(numbered.filter(|(_, good)| !good.cancelled && good.kind != GoodKind::GiftCard));
+                goods.extend(
+                    numbered.filter(|(_, good)| {
+                        !good.cancelled && good.kind != GoodKind::GiftCard && !good.has_used_pass()
+                    }),
+                );
             }
             venues.push(booking.venue.as_str());
         }

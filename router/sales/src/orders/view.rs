@@ -344,9 +344,9 @@ impl<'a> Order<'a> {
             .filter(|good| !good.is_fee() && !good.cancelled && !are_goods_cancelled);
         tax += remaining.map(|good| good.tax).sum::<i64>();
         let tickets = sold.iter().flat_map(|SoldLeg { booking, codes }| {
-            booking.tickets.iter().zip(codes).map(|(ticket, code)| OrderTicket {
+            Ticket::all(booking).zip(codes).map(|(ticket, code)| OrderTicket {
                 venue: &booking.venue,
-                ticket: Ticket::from(ticket),
+                ticket,
                 qr: code.as_deref(),
             })
         });

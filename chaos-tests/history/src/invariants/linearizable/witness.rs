@@ -277,7 +277,7 @@ impl State {
             (BookingStatus::Confirmed, Operation::Rebook { .. }) if booking.has_begun(&[], now) => {
                 Expected::Refused(RefusalCode::SlotInPast)
             }
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if self.gates.is_admitted(id, lines) => {
+            (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if self.gates.is_used(id, lines) => {
                 Expected::Refused(RefusalCode::AlreadyAdmitted)
             }
             (BookingStatus::Confirmed, Operation::Rebook { .. }) if self.gates.is_admitted(id, &[]) => {
@@ -361,7 +361,7 @@ fn check_read(evidence: &Evidence<'_>, state: &State, now: Timestamp, read: &Op,
             // confirmed.
             let redeemed = status == Some(BookingStatus::Confirmed)
                 && response.status == Some(BookingStatus::Redeemed)
-                && state.gates.is_admitted(id, &[]);
+                && state.gates.is_used(id, &[]);
             if (response.status != status && !redeemed)
                 || (response.total.is_some() && response.total.as_ref().map(|total| total.amount) != total)
             {

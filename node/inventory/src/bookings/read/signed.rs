@@ -17,6 +17,7 @@ use crate::bookings::rows::{Record, RecordId};
 use crate::bookings::views;
 use crate::catalogue::read_catalogue;
 use crate::keys::{self, Key};
+use crate::passes;
 use crate::rows::{ReadRows, RowsError};
 use crate::slots::Slot;
 use crate::ticket_key::TicketKeys;
@@ -37,7 +38,7 @@ pub(crate) fn signed_booking(rows: &dyn ReadRows, booking: BookingId) -> Result<
     apply_scans(rows, &catalogue, id, &stored, &mut booking)?;
     let ticket_keys = read_row::<TicketKeys>(rows, venue)?.unwrap_or_default();
     let Some(key) = ticket_keys.signing() else {
-        let payloads = vec![None; booking.tickets.len()];
+        let payloads = vec![None; booking.tickets.len() + booking.passes().count()];
         return Ok(Some(Answer::SignedBooking { booking, payloads }));
     };
     let signer = TicketSigner::new(&key.seed);
@@ -70,5 +71,6 @@ pub(crate) fn signed_booking(rows: &dyn ReadRows, booking: BookingId) -> Result<
         };
         payloads.push(Some(signer.sign(&claims)));
     }
+    payloads.extend(passes::payloads(id, &stored, &ticket_keys));
     Ok(Some(Answer::SignedBooking { booking, payloads }))
 }

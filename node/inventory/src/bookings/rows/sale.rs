@@ -8,6 +8,7 @@ use rotunda_booking::vouchers::GiftCardCode;
 use super::Booking;
 use crate::catalogue::Catalogue;
 use crate::fees::FeeBasis;
+use crate::passes::SoldPass;
 
 /// What a booking stores about its sale besides the slot lines. A booking without goods at a venue without a seller has
 /// none.
@@ -45,6 +46,9 @@ pub(crate) struct Good {
     pub(crate) cancelled: bool,
     /// Months for which a gift card is valid from its sale.
     pub(crate) valid_months: Option<u32>,
+    /// The terms and the ticket of a pass.
+    #[wire(added = 144)]
+    pub(crate) pass: Option<Box<SoldPass>>,
     /// The code of a gift card, once it is sold.
     pub(crate) gift_card: Option<GiftCardCode>,
 }

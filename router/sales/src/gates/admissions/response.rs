@@ -16,6 +16,7 @@ use utoipa::ToSchema;
 
 use super::DirectionName;
 use crate::gates::units::UnitDetails;
+use crate::passes::scans::GatePass;
 
 /// Longest wait for the details of a response. The scan is decided by then, and a visitor is waiting.
 const DETAILS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -79,6 +80,9 @@ pub(crate) struct Admission {
     /// What the ticket is for, if it is one of this venue.
     #[serde(skip_serializing_if = "Option::is_none")]
     admits: Option<Admits>,
+    /// In place of `admits`, for a pass that names this venue.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pass: Option<Box<GatePass>>,
     /// For a duplicate at an online gate: the ticket's place in its booking. Missing if it could not be read in time.
     #[serde(skip_serializing_if = "Option::is_none")]
     party: Option<Party>,
@@ -172,6 +176,7 @@ impl Admission {
                 id_required: admits.id_required,
                 details: UnitDetails::NONE,
             }),
+            pass: None,
             party: None,
         }
     }
@@ -194,6 +199,11 @@ impl Admission {
         };
         let _ = tokio::time::timeout(DETAILS_TIMEOUT, read).await;
         admission
+    }
+
+    pub(crate) fn with_pass(mut self, pass: GatePass) -> Self {
+        self.pass = Some(Box::new(pass));
+        self
     }
 
     /// Without `admits`, for responses that have the ticket's details already.
@@ -247,6 +257,7 @@ pub(super) fn rejected_scan(
         at: None,
         first: None,
         admits: None,
+        pass: None,
         party: None,
     }
 }
