@@ -38,6 +38,7 @@ impl OpKind {
             | Operation::OpenDrawer { .. }
             | Operation::CloseDrawer { .. }
             | Operation::MoveCash { .. }
+            | Operation::Overrule(_)
             | Operation::Owed(_)
             | Operation::Pass(_)
             | Operation::CancelVisits { .. }

@@ -17,7 +17,7 @@ use crate::time::Timestamp;
 /// devices, so the length of the text is not under our control.
 pub const MAX_ABOUT: usize = 160;
 
-/// Like [`MAX_ABOUT`], for an edit of the catalogue, whose text lists the changes.
+/// Like [`MAX_ABOUT`], for an edit of the catalogue, whose text lists the changes, and for a manager's reason.
 pub const MAX_ABOUT_EDIT: usize = 1_000;
 
 /// Maximum number of lines in one answer.

@@ -11,6 +11,7 @@ use crate::orders::OrderCommand;
 use crate::owed::OwedCommand;
 use crate::passes::PassCommand;
 use crate::relay::RelayCommand;
+use crate::terms::Overrule;
 use crate::time::{ServiceDay, Timestamp};
 use crate::vouchers::VoucherCommand;
 
@@ -257,6 +258,9 @@ pub enum Operation {
         /// exchange a booking that was paid in cash; otherwise the difference stays owed.
         payment: Option<Payment>,
     },
+    /// Refund or move tickets as a manager, with a reason.
+    #[wire(128, since = V4)]
+    Overrule(Box<Overrule>),
     /// Check a ticket at an online gate and, if it is valid, record the entry or exit.
     #[wire(10, since = V1)]
     Admit(Admit),
@@ -440,6 +444,7 @@ impl Operation {
             Self::Cancel { .. } => "cancel",
             Self::Expire { .. } => "expire",
             Self::Rebook { .. } => "rebook",
+            Self::Overrule(overrule) => overrule.name(),
             Self::Admit(_) | Self::AdmitAt { let_in: false, .. } => "admit",
             Self::LetIn(_) | Self::Waive { .. } | Self::AdmitAt { let_in: true, .. } => "let_in",
             Self::MergeScans { .. } | Self::MergeScansAt { .. } => "merge_scans",

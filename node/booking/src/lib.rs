@@ -41,6 +41,7 @@ pub mod query;
 pub mod reference;
 pub mod relay;
 pub mod staff;
+pub mod terms;
 pub mod ticket_key;
 pub mod time;
 pub mod vouchers;

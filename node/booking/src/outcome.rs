@@ -10,9 +10,10 @@ use crate::goods::GoodView;
 use crate::ids::{BookingId, SlotRef, TicketId};
 use crate::orders::{LegView, OrderView};
 use crate::owed::OwedOutcome;
-use crate::pricing::Choice;
 use crate::passes::PassOutcome;
+use crate::pricing::Choice;
 use crate::relay::RelayOutcome;
+use crate::terms::ProductTerms;
 use crate::ticket_key::TicketKeyView;
 use crate::time::Timestamp;
 use crate::vouchers::VoucherOutcome;
@@ -177,6 +178,8 @@ pub struct BookingView {
     pub channel: Channel,
     /// Currency, as an ISO 4217 code.
     pub currency: String,
+    /// The terms of those products that have any.
+    pub terms: Vec<ProductTerms>,
     /// The slot lines, in the order of the request. Empty if the booking has only goods.
     pub lines: Vec<LineView>,
     /// Items, donations and gift cards, in the order of the request, and then the fees.
@@ -461,6 +464,10 @@ codes! {
     TooManyScans = 31, "too_many_scans";
     /// The booking has exactly the requested places already.
     NothingToRebook = 32, "nothing_to_rebook";
+    /// The booking's terms allow no refund, or no longer.
+    NotRefundable = 128, "not_refundable";
+    /// The booking's terms allow no change, or no longer.
+    NotChangeable = 129, "not_changeable";
     /// The booking belongs to an order, which must be changed as a whole.
     PartOfOrder = 33, "part_of_order";
     /// The venue gives tickets only to buyers who have paid.

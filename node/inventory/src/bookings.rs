@@ -14,6 +14,7 @@ mod moved;
 mod read;
 pub(crate) mod rebook;
 pub(crate) mod release;
+mod reversal;
 mod rows;
 mod settle;
 mod ticket_issue;
@@ -23,7 +24,7 @@ pub(crate) mod views;
 use rotunda_booking::ids::{BookingId, VenueNo};
 use rotunda_booking::outcome::{BookingStatus, Outcome, Refusal, RefusalCode};
 
-pub(crate) use self::cancel::{VenueCancellation, cancel_by_venue, cancel_lines};
+pub(crate) use self::cancel::{VenueCancellation, cancel_by_venue};
 pub(crate) use self::confirm::sell;
 #[cfg(test)]
 pub(crate) use self::deadlines::DeadlineRow;

@@ -4,6 +4,7 @@
 use rotunda_booking::codec::{OUTCOME_BOOKING, RepliesBuilder};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::outcome::{Outcome, Reply};
+use rotunda_booking::terms::Requester;
 
 use crate::admission::{self, Occupancy};
 use crate::bookings::{Record, RecordId, cancel, cancel_visits, confirm, expire, extend, hold, rebook, release, views};
@@ -102,6 +103,7 @@ enum Decision {
 
 fn dispatch(transaction: &mut Transaction<'_>, command: &Command) -> Result<Decision, CommandError> {
     let venue = command.venue;
+    let by = || Requester::of(command.is_by_staff(), None);
     let outcome = match &command.operation {
         Operation::ImportVenue(definition) => import_venue::import_venue(transaction, venue, definition),
         Operation::EditCatalogue(edit) => edit_catalogue::edit_catalogue(transaction, venue, edit),
@@ -122,14 +124,15 @@ fn dispatch(transaction: &mut Transaction<'_>, command: &Command) -> Result<Deci
             booking,
             lines,
             payment,
-        } => cancel::cancel(transaction, command, *booking, lines, payment.as_ref()),
+        } => cancel::cancel(transaction, venue, &by(), *booking, lines, payment.as_ref()),
+        Operation::Overrule(overrule) => crate::terms::overrule(transaction, command, overrule),
         Operation::Expire { limit } => expire::expire(transaction, venue, *limit),
         Operation::Rebook {
             booking,
             nonce,
             lines,
             payment,
-        } => rebook::rebook(transaction, command, *booking, *nonce, lines, payment.as_ref()),
+        } => rebook::rebook(transaction, venue, &by(), *booking, *nonce, lines, payment.as_ref()),
         Operation::Admit(admit) => admission::admit(transaction, venue, admit, Occupancy::Full),
         Operation::LetIn(admit) => admission::admit(transaction, venue, admit, Occupancy::Overruled),
         Operation::Waive { admit, scanned_at } => admission::waive(transaction, venue, admit, *scanned_at),

@@ -49,6 +49,7 @@ mod reports;
 pub mod rows;
 mod slots;
 mod staff;
+mod terms;
 mod ticket_key;
 mod tours;
 mod values;

@@ -15,7 +15,7 @@ mod views;
 
 pub(crate) use self::apply::apply;
 pub(crate) use self::audit::about_order;
-pub(crate) use self::home::settle_owed;
+pub(crate) use self::home::{report, settle_owed};
 pub(crate) use self::legs::{cancel_when_finished, cancelled_by_venue, refuse_legs};
 pub(crate) use self::read::{
     contact, contact_revision, contacts, contacts_by_reference, order, order_by_number, tasks,

@@ -35,6 +35,17 @@ pub struct Fee {
     pub amount: i64,
 }
 
+/// The terms of one product in an order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ProductRules {
+    /// What tells the product from the order's others.
+    pub name: String,
+    /// For cancelling.
+    pub refund: Option<Rule>,
+    /// For changing.
+    pub change: Option<Rule>,
+}
+
 impl Language {
     /// The sentences that state a product's terms; none if it has no terms. A missing rule means: free until the slot
     /// begins.
@@ -65,6 +76,30 @@ impl Language {
             }
         }
         sentences
+    }
+
+    /// The paragraphs that state the terms of an order: one if its products agree, otherwise one for each product.
+    pub fn terms_of_order(&self, products: &[ProductRules], is_bundle: bool, currency: Currency<'_>) -> Vec<String> {
+        let (Some(first), free) = (products.first(), Rule::Steps(vec![Step::default()])) else {
+            return Vec::new();
+        };
+        let refunds_agree = products.iter().all(|product| product.refund == first.refund);
+        if refunds_agree && products.iter().all(|product| product.change == first.change) {
+            let sentences = self.terms(first.refund.as_ref(), first.change.as_ref(), currency);
+            return Vec::from_iter((!sentences.is_empty()).then(|| sentences.join(" ")));
+        }
+        let mut paragraphs = Vec::new();
+        for ProductRules { name, refund, change } in products {
+            let terms = self
+                .terms(refund.as_ref().or(Some(&free)), change.as_ref(), currency)
+                .join(" ");
+            let paragraph = t!(self, "terms-of-product", name = name.as_str(), terms = terms).into_owned();
+            if !paragraphs.contains(&paragraph) {
+                paragraphs.push(paragraph);
+            }
+        }
+        paragraphs.extend((is_bundle && !refunds_agree).then(|| t!(self, "terms-of-bundle").into_owned()));
+        paragraphs
     }
 
     /// The name of a fee that terms charge; `None` for any other id.

@@ -6,9 +6,11 @@ mod choice;
 pub mod fees;
 mod json;
 pub(crate) mod max_total;
+pub(crate) mod overrule;
 pub(crate) mod payment;
 mod rebook;
 pub mod reference;
+pub(crate) mod terms;
 
 use axum::body::Bytes;
 use axum::response::{IntoResponse, Response};
@@ -36,6 +38,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use self::max_total::MaxTotal;
+use self::overrule::Overruling;
 use self::payment::{Payment, is_on_account, payment_of, sale_payment_of};
 use crate::catalogue::goods::{self, NamedAmount, WantedGood};
 use crate::views::{Booking, ChannelName, channel_label};
@@ -297,6 +300,12 @@ pub(crate) struct Cancel {
     /// booking by themselves. Default: all lines and goods.
     #[schema(example = json!([0, 2]), min_items = 1)]
     lines: Option<Vec<u16>>,
+    /// A manager's reason, which the audit log keeps. With it, tickets can be refunded also after their slot or scan.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: Option<String>,
+    /// With `reason`: ids of single tickets to be refunded.
+    #[schema(min_items = 1, max_items = 200)]
+    tickets: Option<Vec<String>>,
     /// How a counter refunds the money. Needs a token. By default, if staff cancel, a cash payment is refunded from the
     /// cash drawer that received it, if that drawer is open; any other refund is recorded as owed.
     payment: Option<Payment>,
@@ -374,12 +383,15 @@ change! {
     /// once a visitor was admitted. Once a slot has begun, only staff may cancel, and only within `void_minutes` of the
     /// sale.
     ///
+    /// The booking's `terms` bind a buyer, and may keep a fee. A manager who gives a `reason` can refund any ticket.
+    ///
     /// Staff can cancel goods at any time. A buyer can cancel them only together with all remaining tickets, and not if
     /// they were paid at a counter. A gift card that was used cannot be cancelled.
     cancel "/v1/bookings/{booking}/cancel" Cancel, |call: &Call, cancel: Cancel, booking, fingerprint| {
         let lines = cancel.lines.map(|lines| selected_lines(lines, fingerprint)).transpose()?;
         let payment = cancel.payment.map(|payment| payment_of(call, payment, fingerprint)).transpose()?;
-        Ok(Operation::Cancel { booking, lines: lines.unwrap_or_default(), payment })
+        let overruling = Overruling::read(call, cancel.reason, cancel.tickets, &[booking], fingerprint)?;
+        Ok(overruling.operation(Operation::Cancel { booking, lines: lines.unwrap_or_default(), payment }))
     }
 }
 
@@ -446,6 +458,7 @@ async fn apply_to_booking(
             Some(at) => format!("/lines/{at}"),
             None => "{booking}".to_owned(),
         },
+        Operation::Overrule(_) => "{booking}".to_owned(),
         _ => goods::pointer(code, line).unwrap_or_else(|| format!("/lines/{line}{}", line_field(code))),
     };
     let applied = call.apply(command, instance, pointer_of).await?;

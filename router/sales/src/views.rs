@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::bookings::fees::FeeLine;
+use crate::bookings::terms::BookedTerms;
 use crate::catalogue::goods::GoodLine;
 use crate::passes::Pass;
 
@@ -150,6 +151,9 @@ pub(crate) struct Booking<'a> {
     fees: Vec<FeeLine<'a>>,
     /// Sum of all lines and goods that were not cancelled individually.
     total: Money<'a>,
+    /// The terms of refund and change, for the products that have any. Later catalogues do not change them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    terms: Vec<BookedTerms<'a>>,
     /// When the hold was created. All times of a booking have the venue's UTC offset at the first line's slot, or
     /// without lines at the time of the hold.
     #[schema(format = DateTime)]
@@ -292,6 +296,7 @@ impl<'a> From<&'a BookingView> for Booking<'a> {
             goods: GoodLine::all(&view.goods, view.status == BookingStatus::Cancelled, &view.currency),
             fees: FeeLine::all(&view.goods, None, &view.currency),
             total: Money::new(view.total, &view.currency),
+            terms: BookedTerms::all(&view.terms, &view.currency),
             created_at: time(view.created_at),
             expires_at: view.expires_at.map(time),
             confirmed_at: view.confirmed_at.map(time),

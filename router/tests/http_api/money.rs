@@ -4,8 +4,10 @@
 mod bundles;
 mod cancellations;
 mod counters;
+mod overrule;
 mod owed;
 mod payable;
+mod terms;
 mod vouchers;
 
 use std::sync::atomic::{AtomicU32, Ordering};

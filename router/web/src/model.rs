@@ -9,7 +9,15 @@ use jiff::fmt::temporal::Pieces;
 use jiff::tz::{Offset, TimeZone};
 use jiff::{Timestamp, Zoned};
 use rotunda_languages::Currency;
+use rotunda_languages::terms::Rule;
 use serde::{Deserialize, Deserializer};
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct FeeLine {
+    pub(crate) total: Money,
+    #[serde(default)]
+    pub(crate) cancelled: bool,
+}
 
 /// A value that the API writes as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -145,6 +153,8 @@ pub(crate) struct Product {
     pub(crate) units: Vec<Unit>,
     /// Pages only ask whether there are any. Slots have the resulting prices.
     price_rules: Vec<serde::de::IgnoredAny>,
+    pub(crate) refund: Option<Rule>,
+    pub(crate) change: Option<Rule>,
 }
 
 impl Product {
@@ -330,6 +340,8 @@ pub(crate) struct Order {
     #[serde(default)]
     pub(crate) goods: Vec<GoodLine>,
     #[serde(default)]
+    pub(crate) fees: Vec<FeeLine>,
+    #[serde(default)]
     pub(crate) payments: Vec<Payment>,
     /// What is left to pay, if the order has a gift card or a promo code.
     pub(crate) due: Option<Money>,
@@ -380,6 +392,15 @@ pub(crate) struct Leg {
     pub(crate) venue: String,
     #[serde(default)]
     pub(crate) items: Vec<Item>,
+    #[serde(default)]
+    pub(crate) terms: Vec<BookedTerms>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct BookedTerms {
+    pub(crate) product: String,
+    pub(crate) refund: Option<Rule>,
+    pub(crate) change: Option<Rule>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -436,12 +457,20 @@ pub(crate) struct Refund {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct RefundTerms {
-    /// The items that can still be cancelled or changed. Empty for a pass that can only be changed.
+    /// The items that can still be cancelled.
     pub(crate) lines: Vec<u16>,
-    /// The museums whose places can still be changed.
+    /// The museums whose places can still be cancelled or changed.
     pub(crate) venues: Vec<String>,
     pub(crate) until: Parsed<Moment>,
     pub(crate) amount: Money,
+    pub(crate) fee: Option<Money>,
+    /// `None` if the order has no terms.
+    pub(crate) changes: Option<Vec<ChangeTerms>>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct ChangeTerms {
+    pub(crate) venue: String,
 }
 
 #[derive(Debug, Deserialize)]

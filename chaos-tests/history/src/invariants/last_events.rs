@@ -92,6 +92,7 @@ fn describe_step(shard: u64, step: &Step) -> String {
         Operation::Cancel { .. } => "cancel",
         Operation::Expire { .. } => "expire",
         Operation::Rebook { .. } => "rebook",
+        Operation::Overrule(_) => "overrule",
         Operation::Admit(_) => "admit",
         Operation::LetIn(_) | Operation::Waive { .. } => "admit by staff",
         Operation::AdmitAt { .. } => "admit at a door",

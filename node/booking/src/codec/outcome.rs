@@ -171,6 +171,7 @@ impl Wire for BookingView {
         writer.put(&self.venue);
         writer.put(&self.channel);
         writer.put(&self.currency);
+        writer.put_added(128, &self.terms);
         writer.put(&self.lines);
         writer.put(&self.total);
         writer.put(&self.created_at);
@@ -199,6 +200,7 @@ impl Wire for BookingView {
             venue: reader.take()?,
             channel: reader.take()?,
             currency: reader.take()?,
+            terms: reader.take_added(128)?,
             lines: reader.take()?,
             goods: Vec::new(),
             total: reader.take()?,

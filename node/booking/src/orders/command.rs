@@ -4,9 +4,10 @@ use super::{ExchangeAnswer, Fee, LegReply, OrderId, PaymentState, RefundAnswer};
 use crate::codec::wire::Wire;
 use crate::command::{HoldExtras, HoldRequest, LineRequest, Payment};
 use crate::goods::GoodView;
-use crate::ids::{BookingId, VenueNo};
+use crate::ids::{BookingId, TicketId, VenueNo};
 use crate::invoices::RecipientChange;
 use crate::outcome::{LineProblem, LineView};
+use crate::terms::Requester;
 use crate::time::Timestamp;
 use crate::vouchers::{DebitRequest, DiscountTerms, Voucher};
 
@@ -207,6 +208,9 @@ pub enum LegStep {
         cancellation: u16,
         /// The lines; empty for all remaining ones.
         lines: Vec<u16>,
+        /// See [`Cancellation::overruled`](super::Cancellation::overruled).
+        #[wire(added = 128)]
+        overruled: Option<Vec<TicketId>>,
         /// Whether staff cancel them. They may cancel a recent sale after its slot has begun.
         by_staff: bool,
     },
@@ -233,8 +237,8 @@ pub enum LegStep {
     CheckCancel {
         /// The lines; empty for all remaining ones.
         lines: Vec<u16>,
-        /// Whether staff cancel them.
-        by_staff: bool,
+        /// Who cancels them.
+        by: Requester,
     },
 }
 
@@ -243,6 +247,9 @@ pub enum LegStep {
 pub struct LegQuote {
     /// The new places.
     pub lines: Vec<LineRequest>,
+    /// Who asks.
+    #[wire(added = 128)]
+    pub by: Requester,
     /// See [`LegExchange::keeps_prices`].
     pub keeps_prices: bool,
     /// See [`LegExchange::discounted`].
@@ -261,6 +268,9 @@ pub struct LegExchange {
     pub nonce: u64,
     /// The new places.
     pub lines: Vec<LineRequest>,
+    /// Who has requested the exchange.
+    #[wire(added = 128)]
+    pub by: Requester,
     /// Whether the new places have the prices of the old ones, as in a bundle. They must then be for the same tickets.
     pub keeps_prices: bool,
     /// Starts of the new slots that the order's promo code includes. Only their tickets get a discount.

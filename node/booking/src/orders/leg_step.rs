@@ -19,6 +19,7 @@ impl OrderRecord {
                 let step = LegStep::Cancel {
                     cancellation,
                     lines: requested.lines.clone(),
+                    overruled: requested.overruled.clone(),
                     by_staff: requested.by_staff,
                 };
                 (requested.leg, step)
@@ -30,6 +31,7 @@ impl OrderRecord {
                     exchange,
                     nonce: record.nonce,
                     lines: record.lines.clone(),
+                    by: record.by.clone(),
                     keeps_prices: self.bundle.is_some(),
                     discounted: self.discounted_lines(requested.leg, &record.lines),
                     paid: match requested.state {
@@ -86,7 +88,7 @@ impl LegStep {
             }),
             (_, LegReplyView::Exchange(answer, lines)) => exchanged(*answer, *lines),
             (_, LegReplyView::Refused(_)) => exchanged(ExchangeAnswer::Refused, 0),
-            (_, LegReplyView::Cancelled(_) | LegReplyView::Quoted(_)) => None,
+            (_, LegReplyView::Cancelled(_) | LegReplyView::Quoted(_) | LegReplyView::QuotedWithFee(..)) => None,
         };
         // Legs never give the reply to another step. An order ignores this report in every state.
         report.unwrap_or(Report::LegAnswered {

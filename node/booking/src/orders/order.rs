@@ -9,6 +9,7 @@ use super::event::Event;
 use super::exchange::{Exchange, ExchangeState};
 use super::refund::{Refund, RefundPurpose};
 use crate::codec::wire::Wire;
+use crate::ids::TicketId;
 use crate::mutant::mutant;
 
 /// State of an order. The numbers are stored.
@@ -117,12 +118,24 @@ pub struct Cancellation {
     /// If the venue cancelled the visit by itself, for instance because the museum stays closed: the number that the
     /// leg gave this cancellation, from 0.
     pub by_venue: Option<u16>,
+    /// If a manager has overruled the terms: the single tickets to refund besides `lines`. If there are any, an empty
+    /// list of lines means no line.
+    #[wire(added = 128)]
+    pub overruled: Option<Vec<TicketId>>,
     /// Whether staff requested it. They may cancel a recent sale after its slot has begun.
     pub by_staff: bool,
     /// Number of exchanges that the leg had gone through before. Each one numbers its lines anew.
     pub exchanges: u16,
     /// How far it is.
     pub state: CancellationState,
+}
+
+impl Cancellation {
+    /// Whether a manager has named single tickets.
+    #[must_use]
+    pub fn has_tickets(&self) -> bool {
+        self.overruled.as_ref().is_some_and(|tickets| !tickets.is_empty())
+    }
 }
 
 /// State of a cancellation. The numbers are stored.
@@ -420,6 +433,7 @@ impl Order {
                 leg,
                 lines,
                 by_venue: None,
+                overruled: None,
                 by_staff,
                 exchanges,
                 state: CancellationState::Requested,
@@ -438,6 +452,7 @@ impl Order {
             leg,
             lines: Vec::new(),
             by_venue: Some(number),
+            overruled: None,
             by_staff: false,
             exchanges: self.exchanges_of(leg),
             state: CancellationState::Done,

@@ -6,6 +6,7 @@ use crate::codec::wire::Wire;
 use crate::command::{Channel, LineRequest, Payment};
 use crate::ids::{BookingId, VenueNo};
 use crate::outcome::{LineView, Refusal};
+use crate::terms::{ProductTerms, Requester};
 use crate::time::Timestamp;
 use crate::vouchers::{DiscountTerms, Voucher};
 
@@ -139,6 +140,9 @@ pub struct ExchangeRecord {
     pub nonce: u64,
     /// Until when the buyer can pay the difference in price.
     pub expires_at: Timestamp,
+    /// Who has requested the exchange. Like `lines`, it is forgotten when the exchange has ended.
+    #[wire(added = 128)]
+    pub by: Requester,
     /// A leg that holds the new places until then; `None` if the venue holds none.
     pub held: Option<BookingId>,
 }
@@ -185,6 +189,9 @@ pub struct OrderView {
     pub id: OrderId,
     /// The reference that buyer and staff see. It is that of the first leg's booking.
     pub reference: String,
+    /// The terms of the first leg's booking.
+    #[wire(added = 128)]
+    pub terms: Vec<ProductTerms>,
     /// Currency of all amounts, as an ISO 4217 code.
     pub currency: String,
     /// UTC offset of the first leg's venue at its slot, in minutes, for showing times.
@@ -236,6 +243,9 @@ pub enum LegReplyView {
     /// answer to `CheckCancel`: what the lines have cost.
     #[wire(4)]
     Quoted(i64),
+    /// The answer to `Quote` if the terms charge fees: the difference, and the fees that it includes.
+    #[wire(128)]
+    QuotedWithFee(i64, i64),
 }
 
 /// An order or leg with something left to do.

@@ -71,7 +71,7 @@ fn append(
     refused: Option<RefusalCode>,
 ) {
     let max = match command.operation {
-        Operation::EditCatalogue(_) => MAX_ABOUT_EDIT,
+        Operation::EditCatalogue(_) | Operation::Overrule(_) => MAX_ABOUT_EDIT,
         _ => MAX_ABOUT,
     };
     let end = (0..=max.min(about.len()))
@@ -131,6 +131,7 @@ fn about(slug: &str, command: &Command, outcome: &Outcome) -> String {
         | Operation::Rebook { booking: id, .. } => booking(id),
         Operation::Cancel { booking: id, lines, .. } if lines.is_empty() => booking(id),
         Operation::Cancel { booking: id, lines, .. } => format!("{} lines {lines:?}", booking(id)),
+        Operation::Overrule(overrule) => crate::terms::about_overrule(slug, overrule),
         Operation::Expire { .. } | Operation::Probe(_) => String::new(),
         Operation::Order(order) => about_order(slug, order, outcome),
         Operation::Pass(pass) => about_pass(pass),

@@ -1,74 +1,115 @@
-//! Cancel: cancels a confirmed booking, or some of its lines, before their slots begin. The same entry voids the
-//! tickets, reverses the sale and frees the places. Staff may also cancel a recent sale after its slot has begun, as
-//! long as no gate has admitted a visitor of the cancelled lines. `goods` says who may cancel goods.
+//! Cancel: decides who may cancel a confirmed booking, or some of its lines; `reversal` carries it out.
+//!
+//! - A buyer cancels on the booking's terms, before the slots begin. Fees stay paid.
+//! - Staff are not bound by terms, and return the tickets' booking fees. They may also cancel a recent sale after its
+//!   slot has begun, as long as no gate has admitted a visitor of the cancelled lines.
+//! - A manager who gives a reason cancels any ticket.
+//!
+//! `goods` says who may cancel goods.
 
-use rotunda_booking::command::{Command, Payment, Rules};
-use rotunda_booking::ids::BookingId;
-use rotunda_booking::ledger::{Account, Reason};
+use rotunda_booking::command::{Payment, Rules};
+use rotunda_booking::ids::{BookingId, VenueNo};
+use rotunda_booking::ledger::Reason;
 use rotunda_booking::outcome::{BookingStatus, LineProblem, Outcome, Refusal, RefusalCode};
+use rotunda_booking::terms::Requester;
 use rotunda_booking::time::Timestamp;
 
 use super::expire::expire_hold;
-use super::line_visit::slot_of;
+use super::reversal::Reversal;
 use super::rows::{Booking, Line, RecordId};
-use super::settle::{Counter, account_for_rest, settle, take_back_write_off};
-use super::tickets::{must_not_be_admitted, void_tickets};
+use super::settle::Counter;
+use super::tickets::{must_not_be_admitted, named_tickets};
 use super::{find_booking, must_be_held, store_booking};
 use crate::catalogue::Catalogue;
-use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
-use crate::machine::{CommandError, PlaceMove, Transaction};
-use crate::outbox::{self, Event};
-use crate::{goods, orders, passes};
+use crate::machine::{CommandError, Transaction};
+use crate::{goods, orders, passes, terms};
 
 pub(crate) fn cancel(
     transaction: &mut Transaction<'_>,
-    command: &Command,
+    venue: VenueNo,
+    by: &Requester,
     booking: BookingId,
     lines: &[u16],
     payment: Option<&Payment>,
 ) -> Result<Outcome, CommandError> {
-    let venue = command.venue;
     let (id, mut booking) = find_booking(transaction, venue, booking)?;
-    let has_staff = command.is_by_staff();
-    let by_staff = has_staff && transaction.rules >= Rules::V2;
-    must_be_cancellable(transaction, id, &booking, lines, by_staff)?;
-    let selected = |line: u16| lines.is_empty() || lines.contains(&line);
-    cancel_lines(
+    let has_staff = by.is_staff();
+    let reversal = check(transaction, id, &booking, lines, by)?;
+    reversal.carry_out(
         transaction,
         id,
         &mut booking,
         Reason::Reversal,
         Counter { payment, has_staff },
-        selected,
     )?;
     store_booking(transaction, id, booking)
 }
 
 /// Checks that these slot lines and goods can be cancelled now, or all remaining ones if `lines` is empty. Changes
 /// nothing.
-pub(crate) fn must_be_cancellable(
+pub(crate) fn check(
     transaction: &mut Transaction<'_>,
     id: RecordId,
     booking: &Booking,
     lines: &[u16],
-    by_staff: bool,
-) -> Result<(), CommandError> {
+    by: &Requester,
+) -> Result<Reversal, CommandError> {
+    if by.is_manager() {
+        return check_for_manager(transaction, id, booking, lines, by);
+    }
     must_be_confirmed(booking)?;
     let catalogue = transaction.known_catalogue(id.venue)?;
     must_have_lines(booking, lines)?;
-    let selected = |line: u16| lines.is_empty() || lines.contains(&line);
+    let mut reversal = Reversal::of(booking, |line| lines.is_empty() || lines.contains(&line));
+    let selected = |line: u16| reversal.lines.contains(&line);
+    let by_staff = by.is_staff() && transaction.rules >= Rules::V2;
     if by_staff {
         must_be_recent_or_not_have_begun(&catalogue, booking, selected, transaction.now)?;
     } else {
         must_not_have_begun(booking, selected, transaction.now)?;
     }
-    must_not_be_admitted(transaction, id, booking, selected)?;
+    // Rules before version 4 also looked at the scans of lines that were cancelled before.
+    let is_all = lines.is_empty() && transaction.rules < Rules::V4;
+    must_not_be_admitted(transaction, id, booking, |line| is_all || selected(line))?;
     passes::must_be_unused(transaction, id, booking, selected)?;
     if booking.remaining_lines().any(|(line, _)| selected(line)) {
         check_remaining_lines(&catalogue, booking, selected)?;
         super::hold::check_rest(&catalogue, booking, selected, by_staff)?;
     }
-    goods::must_be_cancellable(transaction, booking, selected, by_staff)
+    goods::must_be_cancellable(transaction, booking, selected, by_staff)?;
+    if by_staff {
+        reversal.return_booking_fees(booking);
+    } else {
+        reversal.fees = terms::cancellation_fees(transaction, id.venue, booking, selected)?;
+    }
+    Ok(reversal)
+}
+
+/// Only a gift card that was spent stops a manager. The last tickets take all fees with them.
+fn check_for_manager(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    booking: &Booking,
+    lines: &[u16],
+    by: &Requester,
+) -> Result<Reversal, CommandError> {
+    let is_all = lines.is_empty() && by.tickets().is_empty();
+    let mut reversal = Reversal::default();
+    if !(is_all && booking.status == BookingStatus::Cancelled && booking.kept_fees() > 0) {
+        must_be_confirmed(booking)?;
+        must_have_lines(booking, lines)?;
+        let catalogue = transaction.known_catalogue(id.venue)?;
+        reversal = Reversal::of(booking, |line| is_all || lines.contains(&line));
+        for (line, numbers) in named_tickets(&catalogue, booking, by.tickets())? {
+            reversal.add_tickets(&catalogue, booking, line, numbers);
+        }
+        goods::must_be_cancellable(transaction, booking, |line| reversal.lines.contains(&line), true)?;
+        reversal.return_booking_fees(booking);
+    }
+    if is_all || reversal.ends_visit(booking) {
+        reversal.return_fees(booking, |_| true);
+    }
+    Ok(reversal)
 }
 
 /// Refuses an operation on a booking that is not confirmed.
@@ -86,7 +127,7 @@ pub(crate) fn must_be_confirmed(booking: &Booking) -> Result<(), Refusal> {
 fn must_have_lines(booking: &Booking, lines: &[u16]) -> Result<(), Refusal> {
     let unknown: Vec<LineProblem> = lines
         .iter()
-        .filter(|line| !booking.remaining_totals().any(|(remaining, _)| remaining == **line))
+        .filter(|line| !booking.cancellable().any(|remaining| remaining == **line))
         .map(|line| LineProblem {
             line: *line,
             left: None,
@@ -186,69 +227,6 @@ fn check_remaining_lines(
     Ok(())
 }
 
-/// Frees the places of the selected lines, voids their tickets, withdraws their gift cards and reverses their sale. If
-/// no other slot line or good remains, the booking is cancelled.
-pub(crate) fn cancel_lines(
-    transaction: &mut Transaction<'_>,
-    id: RecordId,
-    booking: &mut Booking,
-    reason: Reason,
-    counter: Counter<'_>,
-    selected: impl Fn(u16) -> bool,
-) -> Result<(), CommandError> {
-    let catalogue = transaction.known_catalogue(id.venue)?;
-    let reversed = SaleItem::of(booking, &catalogue, &selected);
-    let due: i64 = -reversed.iter().map(|item| item.total).sum::<i64>();
-    // `settle` comes first, because it may refuse, and a refused command must change nothing.
-    let settled = settle(transaction, id, booking, due, counter)?;
-    void_tickets(transaction, id, booking, |ticket| selected(ticket.position))?;
-    for (_, line) in booking.remaining_lines().filter(|(line, _)| selected(*line)) {
-        transaction.move_places(&catalogue, slot_of(id.venue, line), line.places(), PlaceMove::Cancel)?;
-    }
-    passes::void(transaction, id, booking, &selected)?;
-    goods::withdraw_gift_cards(transaction, booking, &selected)?;
-    // If one account settles the whole amount, the lines are posted to it directly.
-    let (money, settled) = if booking.order.is_some() {
-        // The sale of a booking that belongs to an order was posted to the clearing account, and so is its reversal.
-        // The order refunds the money.
-        (Account::Clearing, Settlement::NOTHING)
-    } else if settled.amount == due {
-        (settled.account, Settlement::NOTHING)
-    } else {
-        let rest = settled.amount - due;
-        let account = account_for_rest(transaction, id, booking, rest, counter)?;
-        if account == Account::Takings {
-            take_back_write_off(transaction, id, booking, rest)?;
-        }
-        (account, settled)
-    };
-    let posted = BookingPosting {
-        reason,
-        booking: id.seq,
-        channel: booking.channel,
-        money,
-        settled,
-        reversed: &reversed,
-        sold: &[],
-    };
-    ledger::post(transaction, id.venue, &posted)?;
-    if reversed.len() == booking.remaining_totals().count() {
-        // These lines stay unmarked: a marked line was cancelled individually, before the rest of the booking.
-        booking.status = BookingStatus::Cancelled;
-        booking.ended_at = Some(transaction.now);
-        outbox::emit_sale_event(transaction, id, booking, Event::Cancelled, -due);
-    } else {
-        for (number, line) in (0..).zip(&mut booking.lines) {
-            line.cancelled |= selected(number);
-        }
-        for (number, good) in booking.goods_mut() {
-            good.cancelled |= selected(number);
-        }
-        outbox::emit_sale_event(transaction, id, booking, Event::PartCancelled, -due);
-    }
-    Ok(())
-}
-
 /// What [`cancel_by_venue`] did to a booking.
 pub(crate) enum VenueCancellation {
     /// The hold was ended. If an order has pinned the hold (protected it from expiry while the buyer pays), it ends as
@@ -263,8 +241,8 @@ pub(crate) enum VenueCancellation {
     Unaffected,
 }
 
-/// Cancels slot lines of a booking because their visits do not take place. Its goods stay sold. If the booking is only
-/// held, the whole hold ends.
+/// Cancels slot lines of a booking because their visits do not take place. Their fees are refunded too, and
+/// its goods stay sold. If the booking is only held, the whole hold ends.
 pub(crate) fn cancel_by_venue(
     transaction: &mut Transaction<'_>,
     id: RecordId,
@@ -289,9 +267,11 @@ pub(crate) fn cancel_by_venue(
                 Err(CommandError::Refused(_)) => return Ok(VenueCancellation::Admitted),
                 Err(failed) => return Err(failed),
             }
-            let cancelled = booking.remaining_lines().filter(|(line, _)| selected(*line));
-            let refund = cancelled.fold(0_i64, |sum, (_, line)| sum.saturating_add(line.total));
-            cancel_lines(transaction, id, &mut booking, reason, Counter::NONE, selected)?;
+            let mut reversal = Reversal::of(&booking, selected);
+            reversal.return_booking_fees(&booking);
+            let ends_visit = reversal.ends_visit(&booking);
+            reversal.return_fees(&booking, |fee| ends_visit || fee.is_fee_of_terms());
+            let refund = reversal.carry_out(transaction, id, &mut booking, reason, Counter::NONE)?;
             if booking.order.is_some() {
                 orders::cancelled_by_venue(transaction, id, booking, refund)?;
             } else {

@@ -277,6 +277,38 @@ impl<'a> Selection<'a> {
         })
     }
 
+    /// Like [`Selection::of`], for a manager who moves tickets of `booking`. Visitors need neither company nor a claim,
+    /// may stay in a slot that is over or closed, and may move to one that has begun.
+    #[cold]
+    pub(super) fn of_manager(
+        transaction: &mut Transaction<'_>,
+        catalogue: &'a Catalogue,
+        venue: VenueNo,
+        requests: &'a [LineRequest],
+        booking: &Booking,
+    ) -> Result<Self, CommandError> {
+        check_size(requests)?;
+        let (now, rules) = (transaction.now, transaction.rules);
+        let lines = resolve(catalogue, venue, requests, rules)?;
+        let demands = find_slots(transaction, &lines)?;
+        party::check_party(&lines)?;
+        check_quantities(&lines)?;
+        for demand in &demands {
+            let known = booking
+                .remaining_lines()
+                .filter(|(_, line)| super::slot_of(venue, line) == demand.id);
+            if demand.places > known.map(|(_, line)| line.places()).sum() {
+                check_sale_open(&lines, std::slice::from_ref(demand), Channel::Counter, now)?;
+            }
+        }
+        Ok(Self {
+            lines,
+            demands,
+            now,
+            rules,
+        })
+    }
+
     /// Checks that every pool has enough free places for the whole request.
     pub(crate) fn check_pools(&self, pools: &mut impl PoolRows, building_capacity: u32) -> Result<(), CommandError> {
         check_pools(pools, building_capacity, &self.lines, &self.demands)

@@ -5,11 +5,12 @@
 
 mod discounts;
 
-use rotunda_booking::command::{Command, LineRequest, Payment, Rules};
-use rotunda_booking::goods;
+use rotunda_booking::command::{LineRequest, Payment, Rules};
 use rotunda_booking::ids::{BookingId, VenueNo};
 use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
+use rotunda_booking::terms::Requester;
+use rotunda_booking::{goods, money};
 
 use super::cancel::{must_be_confirmed, must_not_have_begun};
 use super::confirm::{is_public, requires_payment};
@@ -18,7 +19,7 @@ use super::kept_prices::KeptPrices;
 use super::line_visit::slot_of;
 use super::rows::{Booking, Line, Lines, PastIssue, RecordId};
 use super::settle::{Counter, settle, take_back_write_off};
-use super::tickets::{must_not_be_admitted, void_tickets};
+use super::tickets::{must_not_be_admitted, named_tickets, void_tickets};
 use super::{find_booking, moved, views};
 use crate::catalogue::Catalogue;
 use crate::fees::NewFees;
@@ -29,27 +30,28 @@ use crate::rows::RowsError;
 use crate::slots::{
     BUCKETS_PER_HOUR, BuildingHour, BuildingHourId, GuideHour, GuideHourId, PoolRows, Slot, SlotId, Span, TakenPlaces,
 };
+use crate::terms::ExchangeTerms;
 use crate::tours;
 
 pub(crate) fn rebook(
     transaction: &mut Transaction<'_>,
-    command: &Command,
+    venue: VenueNo,
+    by: &Requester,
     booking: BookingId,
     nonce: u64,
     lines: &[LineRequest],
     payment: Option<&Payment>,
 ) -> Result<Outcome, CommandError> {
-    let venue = command.venue;
     let (id, mut booking) = find_booking(transaction, venue, booking)?;
     let catalogue = transaction.known_catalogue(venue)?;
-    must_be_confirmed(&booking)?;
-    must_not_have_begun(&booking, |_| true, transaction.now)?;
-    let places = NewPlaces::check(transaction, &catalogue, id, &booking, lines, None)?;
+    must_be_in_time(transaction, &booking, by)?;
+    let mut places = NewPlaces::check(transaction, &catalogue, id, &booking, lines, None, by)?;
+    places.apply_terms(transaction, venue, &booking, by, false)?;
     let difference = places.difference(&booking);
     // If the venue requires payment, an exchange for more expensive places needs a payment at a counter, unless staff
     // exchange a booking that staff made. Otherwise a buyer could confirm a free ticket and exchange it for an
     // expensive one without paying.
-    let has_staff = command.is_by_staff();
+    let has_staff = by.is_staff();
     if transaction.rules >= Rules::V3
         && payment.is_none()
         && (is_public(booking.channel) || !has_staff)
@@ -79,12 +81,21 @@ pub(crate) fn rebook(
     })
 }
 
+/// Refuses unless the booking is confirmed and, except for a manager, none of its slots has begun.
+pub(crate) fn must_be_in_time(transaction: &Transaction<'_>, booking: &Booking, by: &Requester) -> Result<(), Refusal> {
+    must_be_confirmed(booking)?;
+    must_not_have_begun(booking, |_| !by.is_manager(), transaction.now)
+}
+
 /// New places for a confirmed booking, which have passed all checks.
 pub(crate) struct NewPlaces<'a> {
     selection: Selection<'a>,
     lines: Lines,
     kept_prices: KeptPrices,
     fees: NewFees,
+    pub(crate) terms: ExchangeTerms,
+    /// Numbers of the tickets that a manager moves, and that the booking therefore does not keep.
+    moved: Vec<u16>,
     /// The tax rates to store with the lines.
     tax_rates: Vec<u32>,
     /// Number of the first new ticket.
@@ -102,6 +113,7 @@ impl<'a> NewPlaces<'a> {
         booking: &Booking,
         lines: &'a [LineRequest],
         held: Option<&Booking>,
+        by: &Requester,
     ) -> Result<Self, CommandError> {
         let venue = id.venue;
         must_be_confirmed(booking)?;
@@ -109,8 +121,20 @@ impl<'a> NewPlaces<'a> {
             let detail = "the booking has goods but no tickets; make a new booking for the visit";
             return Err(Refusal::new(RefusalCode::NothingToRebook, detail).into());
         }
-        must_not_be_admitted(transaction, id, booking, |_| true)?;
-        let mut selection = Selection::of(transaction, catalogue, venue, lines, booking.channel)?;
+        let moved = named_tickets(catalogue, booking, by.tickets())?
+            .into_values()
+            .flatten()
+            .collect();
+        let mut selection = if by.is_manager() {
+            Selection::of_manager(transaction, catalogue, venue, lines, booking)?
+        } else {
+            // A manager may have refunded a line after its scan.
+            let is_v4 = transaction.rules >= Rules::V4;
+            must_not_be_admitted(transaction, id, booking, |line| {
+                !(is_v4 && booking.lines[usize::from(line)].cancelled)
+            })?;
+            Selection::of(transaction, catalogue, venue, lines, booking.channel)?
+        };
         // Priced while the booking's own places still count as sold, as they do in availability.
         let present = selection.price(catalogue, booking.channel);
         let returned = ReturnedPlaces::of(transaction, venue, booking, held)?;
@@ -134,28 +158,46 @@ impl<'a> NewPlaces<'a> {
             tax_rates: hold::tax_rates(catalogue, &lines),
             lines,
             kept_prices,
+            terms: ExchangeTerms::default(),
+            moved,
             first_number: next_number(booking)?,
         })
     }
 
     /// Gives the new lines the prices of the old ones. Refuses if they are not for the same tickets.
-    pub(crate) fn keep_prices(&mut self, booking: &Booking) -> Result<(), Refusal> {
-        let tickets = |line: &Line| (line.product, line.unit, line.quantity);
-        let old: Vec<Line> = booking.remaining_lines().map(|(_, line)| *line).collect();
-        if !self.lines.iter().map(tickets).eq(old.iter().map(tickets)) {
-            let detail =
-                "the tickets of a bundle can only be moved to other slots; cancel the order and place a new one";
+    pub(crate) fn keep_prices(&mut self, catalogue: &Catalogue, booking: &Booking) -> Result<(), Refusal> {
+        let mut old = booking
+            .remaining_lines()
+            .map(|(number, line)| (number, *line))
+            .peekable();
+        let (rates, mut kept_rates) = (booking.stored_tax_rates(), Vec::new());
+        let detail = "the tickets of a bundle can only be moved to other slots; cancel the order and place a new one";
+        for line in &mut self.lines {
+            // A manager who moves single tickets splits their line.
+            let fits = |old: &Line| {
+                (old.product, old.unit) == (line.product, line.unit)
+                    && (old.quantity == line.quantity || old.quantity > line.quantity && !self.moved.is_empty())
+            };
+            let Some((number, rest)) = old.peek_mut().filter(|(_, old)| fits(old)) else {
+                return Err(Refusal::new(RefusalCode::OrderState, detail));
+            };
+            (line.unit_price, line.total, line.tax, line.marks) = (rest.unit_price, rest.total, rest.tax, rest.marks);
+            kept_rates.extend(rates.get(usize::from(*number)));
+            if rest.quantity == line.quantity {
+                old.next();
+                continue;
+            }
+            let rate = booking.tax_rate(*number, catalogue);
+            line.total = rest.total / i64::from(rest.quantity) * i64::from(line.quantity);
+            (rest.quantity, rest.total) = (rest.quantity - line.quantity, rest.total - line.total);
+            [line.tax, rest.tax] = [line.total, rest.total].map(|total| money::contained_tax(total, rate));
+        }
+        if old.next().is_some() {
             return Err(Refusal::new(RefusalCode::OrderState, detail));
         }
-        for (line, old) in self.lines.iter_mut().zip(old) {
-            (line.unit_price, line.total, line.tax) = (old.unit_price, old.total, old.tax);
-            line.marks = old.marks;
-        }
         self.fees.limit_to(&[]);
-        let rates = booking.stored_tax_rates();
         if !rates.is_empty() {
-            let numbers = booking.remaining_lines().map(|(number, _)| usize::from(number));
-            self.tax_rates = numbers.filter_map(|number| rates.get(number).copied()).collect();
+            self.tax_rates = kept_rates;
         }
         must_differ(booking, &self.lines)
     }
@@ -180,9 +222,23 @@ impl<'a> NewPlaces<'a> {
         self.fees.limit_to(held.goods());
     }
 
+    /// Applies the booking's terms to the new lines at their present prices; see [`ExchangeTerms::check`].
+    pub(crate) fn apply_terms(
+        &mut self,
+        transaction: &mut Transaction<'_>,
+        venue: VenueNo,
+        booking: &Booking,
+        by: &Requester,
+        is_paid: bool,
+    ) -> Result<(), CommandError> {
+        self.terms = ExchangeTerms::check(transaction, venue, booking, &self.lines, by, is_paid)?;
+        Ok(())
+    }
+
     /// How much more than the old places the new ones cost, in minor units.
     pub(crate) fn difference(&self, booking: &Booking) -> i64 {
-        self.lines.iter().map(|line| line.total).sum::<i64>() + self.fees.total() - booking.lines_total()
+        self.lines.iter().map(|line| line.total).sum::<i64>() + self.fees.total() + self.terms.fee()
+            - booking.lines_total()
     }
 
     /// Frees the booking's places, takes the new ones, and issues their tickets. Posts the old and new prices to the
@@ -198,7 +254,7 @@ impl<'a> NewPlaces<'a> {
     ) -> Result<(), CommandError> {
         let (venue, difference) = (id.venue, self.difference(booking));
         let kept = if transaction.rules >= Rules::V2 {
-            booking.issue().kept_for(&self.lines)
+            booking.issue().kept_for(&self.lines, &self.moved)
         } else {
             Vec::new()
         };
@@ -227,7 +283,8 @@ impl<'a> NewPlaces<'a> {
         booking.lines = self.lines;
         moved::remember(transaction, id, booking)?;
         booking.set_tax_rates(self.tax_rates);
-        let added_fees = self.fees.enter(booking);
+        let mut added_fees = self.fees.enter(booking);
+        added_fees.extend(self.terms.enter(booking));
         booking.nonce = nonce;
         booking.first_number = self.first_number;
         booking.first_serial = transaction.next_serials(venue, booking.issue().new_tickets());

@@ -238,6 +238,7 @@ impl Booking {
         let mut sale = self.sale.clone();
         if let Some(sale) = &mut sale {
             sale.goods.retain(|good| !good.basis.is_later);
+            sale.terms.exchanged = None;
         }
         for good in sale.iter_mut().flat_map(|sale| &mut sale.goods) {
             good.cancelled = false;

@@ -91,10 +91,13 @@ impl<'a> TicketIssue<'a> {
     }
 
     /// The tickets that a booking keeps when its lines are replaced by `lines`: for each slot and unit (ticket type),
-    /// as many as it had and still needs, starting with the first.
-    pub(crate) fn kept_for(self, lines: &Lines) -> Vec<KeptTickets> {
+    /// as many as it had and still needs, starting with the first. The tickets in `moved` are not kept.
+    pub(crate) fn kept_for(self, lines: &Lines, moved: &[u16]) -> Vec<KeptTickets> {
         let mut available: BTreeMap<_, VecDeque<IssuedTicket<'a>>> = BTreeMap::new();
-        for ticket in self.tickets().filter(|ticket| !ticket.line.cancelled) {
+        for ticket in self
+            .tickets()
+            .filter(|ticket| !ticket.line.cancelled && !moved.contains(&ticket.number))
+        {
             available.entry(visit(ticket.line)).or_default().push_back(ticket);
         }
         let mut kept: Vec<KeptTickets> = Vec::new();
@@ -102,21 +105,33 @@ impl<'a> TicketIssue<'a> {
             .iter()
             .flat_map(|line| std::iter::repeat_n(line, line.places() as usize));
         for (person, line) in (0u16..).zip(persons) {
-            let Some(ticket) = available.get_mut(&visit(line)).and_then(VecDeque::pop_front) else {
-                continue;
-            };
-            match kept.last_mut() {
-                Some(run) if run.is_followed_by(person, &ticket) => run.count += 1,
-                _ => kept.push(KeptTickets {
-                    person,
-                    count: 1,
-                    number: ticket.number,
-                    serial: ticket.serial,
-                    nonce: ticket.nonce,
-                }),
+            if let Some(ticket) = available.get_mut(&visit(line)).and_then(VecDeque::pop_front) {
+                keep(&mut kept, person, &ticket);
             }
         }
         kept
+    }
+
+    /// The tickets that a booking keeps when its lines shrink by the tickets in `removed`.
+    pub(crate) fn kept_without(self, removed: &[u16]) -> Vec<KeptTickets> {
+        let mut kept = Vec::new();
+        for (person, ticket) in (0..).zip(self.tickets().filter(|ticket| !removed.contains(&ticket.number))) {
+            keep(&mut kept, person, &ticket);
+        }
+        kept
+    }
+}
+
+fn keep(kept: &mut Vec<KeptTickets>, person: u16, ticket: &IssuedTicket<'_>) {
+    match kept.last_mut() {
+        Some(run) if run.is_followed_by(person, ticket) => run.count += 1,
+        _ => kept.push(KeptTickets {
+            person,
+            count: 1,
+            number: ticket.number,
+            serial: ticket.serial,
+            nonce: ticket.nonce,
+        }),
     }
 }
 

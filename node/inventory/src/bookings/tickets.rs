@@ -2,13 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use rotunda_booking::outcome::{LineProblem, Refusal, RefusalCode};
+use rotunda_booking::ids::TicketId;
+use rotunda_booking::outcome::{LineProblem, Refusal, RefusalCode, TicketStatus};
 use rotunda_booking::time::ServiceDay;
 
 use super::line_visit::{day_of, slot_of};
 use super::rows::{Booking, RecordId};
 use super::ticket_issue::IssuedTicket;
+use super::views;
 use crate::admission::{ScanHistory, TicketNo, VoidId, VoidTickets};
+use crate::catalogue::Catalogue;
 use crate::machine::{CommandError, Transaction};
 use crate::rows::RowsError;
 
@@ -37,6 +40,36 @@ pub(super) fn must_not_be_admitted(
     }
     let detail = "a visitor of the booking has been admitted; what was used cannot be given back";
     Err(Refusal::about(RefusalCode::AlreadyAdmitted, detail, problems).into())
+}
+
+/// The numbers of the tickets that a manager names, by their line. Refuses void tickets, and a part of the persons whom
+/// one unit admits.
+pub(super) fn named_tickets(
+    catalogue: &Catalogue,
+    booking: &Booking,
+    named: &[TicketId],
+) -> Result<BTreeMap<u16, Vec<u16>>, Refusal> {
+    let mut by_line: BTreeMap<u16, Vec<u16>> = BTreeMap::new();
+    let is_valid =
+        |id| views::ticket(&catalogue.row, id, booking).is_some_and(|(view, _)| view.status == TicketStatus::Valid);
+    if !named.iter().copied().all(is_valid) {
+        let detail = "a ticket is unknown, or was cancelled or exchanged already; read the booking for its tickets";
+        return Err(Refusal::new(RefusalCode::UnknownLine, detail));
+    }
+    for ticket in booking
+        .tickets()
+        .filter(|ticket| named.iter().any(|id| id.number == ticket.number))
+    {
+        by_line.entry(ticket.position).or_default().push(ticket.number);
+    }
+    for (line, numbers) in &by_line {
+        let pax = booking.lines[usize::from(*line)].pax;
+        if !(numbers.len() as u32).is_multiple_of(pax) {
+            let detail = format!("one price was paid for {pax} persons together; name the tickets of all of them");
+            return Err(Refusal::new(RefusalCode::QuantityOutOfRange, detail));
+        }
+    }
+    Ok(by_line)
 }
 
 fn is_admitted(transaction: &mut Transaction<'_>, id: RecordId, number: u16) -> Result<bool, RowsError> {

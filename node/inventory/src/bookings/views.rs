@@ -33,6 +33,7 @@ pub(crate) fn booking(venue: &VenueRow, id: RecordId, booking: &Booking) -> Book
         venue: venue.slug.clone(),
         channel: booking.channel,
         currency: venue.currency.clone(),
+        terms: crate::terms::view(venue, booking),
         lines: booking.lines.iter().map(|line| line_view(venue, line)).collect(),
         goods: passes::add_views(id, booking, goods(venue, booking).collect()),
         total: booking.total(),
@@ -48,7 +49,7 @@ pub(crate) fn booking(venue: &VenueRow, id: RecordId, booking: &Booking) -> Book
 /// Writes the encoded view that [`booking`] would return, without building it. Building it would mostly copy names for
 /// the encoder, which would be most of the leader's work on a hold.
 pub(crate) fn write_booking(writer: &mut Writer, venue: &VenueRow, id: RecordId, booking: &Booking) {
-    if booking.confirmed_at.is_some() || !booking.goods().is_empty() {
+    if booking.confirmed_at.is_some() || !booking.goods().is_empty() || !booking.terms().is_empty() {
         writer.put(&self::booking(venue, id, booking)); // With tickets or goods, the copies hardly matter.
         return;
     }

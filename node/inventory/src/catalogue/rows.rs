@@ -30,7 +30,9 @@ pub(crate) struct VenueRow {
 impl VenueRow {
     /// The name with this number.
     pub(crate) fn name(&self, number: u16) -> &str {
-        self.names.get(usize::from(number)).map_or("", String::as_str)
+        self.names
+            .get(usize::from(number))
+            .map_or_else(|| crate::terms::reserved_name(number), String::as_str)
     }
 }
 
@@ -59,6 +61,8 @@ impl Row for CatalogueRow {
 pub(crate) struct Catalogue {
     pub(crate) row: VenueRow,
     pub(crate) definition: VenueDefinition,
+    /// Whether the venue or any product has terms of refund or change.
+    pub(crate) has_terms: bool,
     /// Number of each product's name, in order of the definition.
     pub(crate) product_numbers: Vec<u16>,
     /// Number of each unit's name, by product.
@@ -114,9 +118,16 @@ impl Catalogue {
         }
         let new_names: Vec<String> = new_names.into_iter().map(str::to_owned).collect();
         row.names.extend(new_names);
+        let mut terms = definition
+            .products
+            .iter()
+            .map(|product| &product.terms)
+            .chain(Some(&definition.terms));
+        let has_terms = terms.any(|terms| terms.refund.is_some() || terms.change.is_some());
         Some(Self {
             row,
             definition,
+            has_terms,
             product_numbers,
             unit_numbers,
             good_numbers,

@@ -36,6 +36,7 @@ impl World {
                 let product = self.draft(venue).products.last_mut().unwrap();
                 product.pricing.rules.push(price_rule(words));
             }
+            "terms" => crate::terms::script::define(self.draft(venue), words),
             "price-limits" => {
                 let product = self.draft(venue).products.last_mut().unwrap();
                 product.pricing.limits.push(PriceLimits {

@@ -178,7 +178,10 @@ fn line(catalogue: &Catalogue, item: u16, sold: &SaleItem) -> DocumentLine {
             (kind, unit, "", name.as_str(), None)
         }
     };
-    let rate = rate_of(sold.total, sold.tax, sold.tax_basis_points);
+    let rate = match sold.is_part {
+        true => sold.tax_basis_points,
+        false => rate_of(sold.total, sold.tax, sold.tax_basis_points),
+    };
     let is_outside_tax = matches!(kind, LineKind::Donation | LineKind::GiftCard) && rate == 0;
     DocumentLine {
         item,
@@ -200,7 +203,7 @@ fn line(catalogue: &Catalogue, item: u16, sold: &SaleItem) -> DocumentLine {
 /// A hold stores its rates only if the venue has a seller. If the venue gets one before the sale, `assumed` is the
 /// catalogue's present rate, which may have changed since the hold. The result is then the roundest rate that gives
 /// `tax`.
-fn rate_of(total: i64, tax: i64, assumed: u32) -> u32 {
+pub(crate) fn rate_of(total: i64, tax: i64, assumed: u32) -> u32 {
     let gives_tax = |rate: &u32| contained_tax(total, *rate) == tax;
     let (part, net) = (i128::from(tax) * 10_000, i128::from(total) - i128::from(tax));
     let nearest_multiple = |step: i128| {

@@ -181,7 +181,10 @@ fn show_page(output: &mut String, page: &DocumentPage) {
         for line in &document.lines {
             let product = &line.product;
             let is_named = names.good(product).is_some() || names.products.iter().any(|known| known.slug == *product);
-            assert!(is_named, "the edition has {product}");
+            assert!(
+                is_named || line.kind == rotunda_booking::invoices::LineKind::Fee,
+                "the edition has {product}"
+            );
             let name = format!("{product} {}", line.unit);
             let rate = line
                 .tax_basis_points

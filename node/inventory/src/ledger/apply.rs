@@ -48,6 +48,9 @@ pub(crate) struct SaleItem {
     /// Tax contained in `total`.
     pub(crate) tax: i64,
     pub(crate) tax_basis_points: u32,
+    /// Whether only some tickets of the line are taken back. Their tax is the line's less that of the others, which can
+    /// differ from their own by one minor unit.
+    pub(crate) is_part: bool,
 }
 
 /// What a [`SaleItem`] sells.
@@ -81,6 +84,7 @@ impl SaleItem {
             total: line.total,
             tax: line.tax,
             tax_basis_points: booking.tax_rate(number, catalogue),
+            is_part: false,
         });
         let goods = booking.remaining_goods().filter(|(number, _)| selected(*number));
         let goods = goods.map(|(number, good)| Self {
@@ -96,6 +100,7 @@ impl SaleItem {
             total: good.total,
             tax: good.tax,
             tax_basis_points: good.tax_basis_points,
+            is_part: false,
         });
         lines.chain(goods).collect()
     }

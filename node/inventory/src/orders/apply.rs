@@ -8,6 +8,7 @@
 use rotunda_booking::command::Command;
 use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::Outcome;
+use rotunda_booking::terms::Requester;
 
 use super::home::contact;
 use super::{home, legs, tasks};
@@ -23,9 +24,14 @@ pub(crate) fn apply(
         OrderCommand::Place(order) => home::place(transaction, venue, order),
         OrderCommand::HoldLeg(leg) => legs::hold(transaction, venue, leg),
         OrderCommand::Leg { booking, step } => legs::take_step(transaction, venue, *booking, step),
-        OrderCommand::Report { order, nonce, report } => {
-            home::report(transaction, venue, *order, *nonce, report, by_staff)
-        }
+        OrderCommand::Report { order, nonce, report } => home::report(
+            transaction,
+            venue,
+            *order,
+            *nonce,
+            report,
+            &Requester::of(by_staff, None),
+        ),
         OrderCommand::Claim { task, due } => tasks::claim(transaction, venue, *task, *due),
         OrderCommand::Wake { order, payment } => home::wake(transaction, venue, *order, *payment),
         OrderCommand::SellOnAccount { booking, nonce } => {

@@ -6,10 +6,11 @@ use rotunda_booking::ids::BookingId;
 use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::orders::{ExchangeAnswer, Leg, LegExchange, LegQuote, LegReplyView};
 use rotunda_booking::outcome::{BookingStatus, Refusal, RefusalCode};
+use rotunda_booking::terms::Requester;
 
 use super::legs::{booking_of, give_back, link_of, store};
 use super::rows::LastExchange;
-use crate::bookings::{Booking, Counter, NewPlaces, Record, RecordId, cancel, cancel_lines};
+use crate::bookings::{Booking, Counter, NewPlaces, Record, RecordId, cancel, rebook};
 use crate::ledger::Settlement;
 use crate::machine::{CommandError, Transaction};
 use crate::relay::reminders;
@@ -18,7 +19,7 @@ use crate::relay::reminders;
 pub(super) struct Cancellation<'a> {
     pub(super) number: u16,
     pub(super) lines: &'a [u16],
-    pub(super) by_staff: bool,
+    pub(super) by: Requester,
 }
 
 /// Cancels lines, or refuses. A refusal is final: the order then gives the cancellation up, so a late copy of the
@@ -40,7 +41,7 @@ pub(super) fn cancel(
     Ok(LegReplyView::Refused(Box::new(refusal)))
 }
 
-/// Cancels lines under the same rules as for other bookings. Returns what the lines had cost.
+/// Cancels lines under the same rules as for other bookings. Returns the refund.
 fn try_to_cancel(
     transaction: &mut Transaction<'_>,
     id: RecordId,
@@ -52,7 +53,7 @@ fn try_to_cancel(
     let is_exchanged = requested.number < link.first_cancellation;
     // A repeated cancellation returns the first result. But after the order's shard was restored from a backup, the
     // order can use the number of an earlier cancellation again, for other lines. These lines are still booked.
-    let is_left = booking.status == BookingStatus::Confirmed && totals(&booking, lines).next().is_some();
+    let is_left = booking.status == BookingStatus::Confirmed && has_any(&booking, lines, &requested.by);
     let known = link.cancelled.iter().rfind(|(known, _)| *known == requested.number);
     if let Some((_, worth)) = known.filter(|_| is_exchanged || !is_left) {
         return Ok(*worth);
@@ -61,14 +62,12 @@ fn try_to_cancel(
         let detail = "the places were exchanged since; read the order, and cancel its new lines";
         return Err(Refusal::new(RefusalCode::OrderState, detail).into());
     }
-    cancel::must_be_cancellable(transaction, id, &booking, lines, requested.by_staff)?;
-    let selected = |line: u16| lines.is_empty() || lines.contains(&line);
+    let reversal = cancel::check(transaction, id, &booking, lines, &requested.by)?;
     if link.refused.contains(&requested.number) {
         let detail = "this cancellation was refused a moment ago; request it again with a new Idempotency-Key";
         return Err(Refusal::new(RefusalCode::OrderState, detail).into());
     }
-    let worth = totals(&booking, lines).sum();
-    cancel_lines(transaction, id, &mut booking, Reason::Reversal, Counter::NONE, selected)?;
+    let worth = reversal.carry_out(transaction, id, &mut booking, Reason::Reversal, Counter::NONE)?;
     store(transaction, id, booking, |link| {
         link.cancelled.push((requested.number, worth))
     })?;
@@ -80,22 +79,23 @@ pub(super) fn check_cancel(
     transaction: &mut Transaction<'_>,
     id: RecordId,
     lines: &[u16],
-    by_staff: bool,
+    by: &Requester,
 ) -> Result<LegReplyView, CommandError> {
     let booking = booking_of(transaction, id)?;
-    if booking.status == BookingStatus::Cancelled || totals(&booking, lines).next().is_none() {
-        return Ok(LegReplyView::Cancelled(0));
+    let is_gone = booking.status == BookingStatus::Cancelled || !has_any(&booking, lines, by);
+    match cancel::check(transaction, id, &booking, lines, by) {
+        Ok(reversal) => Ok(LegReplyView::Quoted(reversal.refund(&booking))),
+        Err(CommandError::Refused(_)) if is_gone => Ok(LegReplyView::Cancelled(0)),
+        Err(error) => Err(error),
     }
-    cancel::must_be_cancellable(transaction, id, &booking, lines, by_staff)?;
-    Ok(LegReplyView::Quoted(totals(&booking, lines).sum()))
 }
 
-/// The prices of those of `lines` that remain; of all remaining ones if `lines` is empty.
-fn totals(booking: &Booking, lines: &[u16]) -> impl Iterator<Item = i64> {
-    let selected = booking
-        .remaining_totals()
-        .filter(|(line, _)| lines.is_empty() || lines.contains(line));
-    selected.map(|(_, total)| total)
+/// Whether any of the named lines and tickets remains; if none is named, whether anything remains.
+fn has_any(booking: &Booking, lines: &[u16], by: &Requester) -> bool {
+    let is_all = lines.is_empty() && by.tickets().is_empty();
+    let mut valid = booking.tickets().filter(|ticket| !ticket.line.cancelled);
+    booking.cancellable().any(|line| is_all || lines.contains(&line))
+        || valid.any(|ticket| by.tickets().iter().any(|named| named.number == ticket.number))
 }
 
 /// Exchanges the leg's places for others, if what the buyer has paid covers the difference in price.
@@ -144,20 +144,27 @@ pub(super) fn exchange(
 }
 
 /// Does the checks of an exchange, and returns how much more the new places would cost. Changes nothing.
-pub(super) fn quote(transaction: &mut Transaction<'_>, id: RecordId, quote: &LegQuote) -> Result<i64, CommandError> {
+pub(super) fn quote(
+    transaction: &mut Transaction<'_>,
+    id: RecordId,
+    quote: &LegQuote,
+) -> Result<LegReplyView, CommandError> {
     let catalogue = transaction.known_catalogue(id.venue)?;
     let booking = booking_of(transaction, id)?;
-    cancel::must_be_confirmed(&booking)?;
-    cancel::must_not_have_begun(&booking, |_| true, transaction.now)?;
+    rebook::must_be_in_time(transaction, &booking, &quote.by)?;
     let held = held_meanwhile(transaction, id, &booking, quote.held)?;
     let returned = held.as_ref().map(|(_, held)| held);
-    let mut places = NewPlaces::check(transaction, &catalogue, id, &booking, &quote.lines, returned)?;
+    let mut places = NewPlaces::check(transaction, &catalogue, id, &booking, &quote.lines, returned, &quote.by)?;
     if quote.keeps_prices {
-        places.keep_prices(&booking)?;
+        places.keep_prices(&catalogue, &booking)?;
     }
     places.keep_discounts(&catalogue, &booking, &quote.discounted, transaction.rules)?;
+    places.apply_terms(transaction, id.venue, &booking, &quote.by, false)?;
     places.waive_small_difference(&catalogue, &booking, transaction.rules)?;
-    Ok(places.difference(&booking))
+    Ok(match places.terms.fee() {
+        0 => LegReplyView::Quoted(places.difference(&booking)),
+        fee => LegReplyView::QuotedWithFee(places.difference(&booking), fee),
+    })
 }
 
 /// A refusal changes nothing.
@@ -172,14 +179,22 @@ fn take_new_places(
     let returned = held.as_ref().map(|(_, held)| held);
     // A buyer who has paid in time gets the new places, even if the old slot has begun since.
     if wanted.paid == 0 {
-        cancel::must_be_confirmed(booking)?;
-        cancel::must_not_have_begun(booking, |_| true, transaction.now)?;
+        rebook::must_be_in_time(transaction, booking, &wanted.by)?;
     }
-    let mut places = NewPlaces::check(transaction, &catalogue, id, booking, &wanted.lines, returned)?;
+    let mut places = NewPlaces::check(
+        transaction,
+        &catalogue,
+        id,
+        booking,
+        &wanted.lines,
+        returned,
+        &wanted.by,
+    )?;
     if wanted.keeps_prices {
-        places.keep_prices(booking)?;
+        places.keep_prices(&catalogue, booking)?;
     }
     places.keep_discounts(&catalogue, booking, &wanted.discounted, transaction.rules)?;
+    places.apply_terms(transaction, id.venue, booking, &wanted.by, wanted.paid > 0)?;
     // The museum may have raised its prices while the buyer paid.
     if let Some((_, held)) = held
         .as_ref()
@@ -187,12 +202,14 @@ fn take_new_places(
     {
         places.take_prices_of(held);
         places.keep_discounts(&catalogue, booking, &wanted.discounted, transaction.rules)?;
+        places.apply_terms(transaction, id.venue, booking, &wanted.by, true)?;
     }
     if wanted.paid == 0 {
         places.waive_small_difference(&catalogue, booking, transaction.rules)?;
     }
     let difference = places.difference(booking);
     if difference > wanted.paid {
+        booking.price_exchange_at(transaction.now);
         return Ok(ExchangeAnswer::CostsMore(difference));
     }
     if let Some((held, _)) = held {

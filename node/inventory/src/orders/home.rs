@@ -21,6 +21,7 @@ use rotunda_booking::orders::{
     RefundState, Report, TaskId,
 };
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
+use rotunda_booking::terms::Requester;
 use rotunda_booking::time::Timestamp;
 
 use self::preconditions::must_be_possible;
@@ -137,18 +138,19 @@ pub(super) fn place(
     Change::new(transaction, id, record).store(0)
 }
 
-/// Records what has happened to an order. `by_staff` says whether staff request it.
-pub(super) fn report(
+/// Records what has happened to an order.
+pub(crate) fn report(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
     order: OrderId,
     nonce: u64,
     report: &Report,
-    by_staff: bool,
+    by: &Requester,
 ) -> Result<Outcome, CommandError> {
     let (id, record) = find(transaction, venue, order)?;
     let mut change = Change::new(transaction, id, record);
     change.pass_time();
+    let by_staff = by.is_staff();
     must_be_possible(&change.record, report, by_staff && change.is_v4())?;
     if let Report::Extended { legs_until } = report {
         change.extend(*legs_until)?;
@@ -156,7 +158,8 @@ pub(super) fn report(
     change.apply_to_debits(report)?;
     change.apply_to_counter(report, by_staff)?;
     change.apply(report, by_staff)?;
-    change.record_exchange(report, nonce)?;
+    change.record_overruling(by);
+    change.record_exchange(report, nonce, by)?;
     change.store(nonce)
 }
 

@@ -8,6 +8,7 @@ use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::money;
 use rotunda_booking::orders::{Leg, LegPlaces, LegReply, LegReplyView, LegStep, LegView, NewLeg, PinAttempt, TaskId};
 use rotunda_booking::outcome::{BookingStatus, Outcome, Refusal, RefusalCode};
+use rotunda_booking::terms::Requester;
 use rotunda_booking::time::Timestamp;
 
 use super::rows::OrderLink;
@@ -185,18 +186,19 @@ pub(super) fn take_step(
         LegStep::Cancel {
             cancellation,
             lines,
+            overruled,
             by_staff,
         } => {
             let requested = changes::Cancellation {
                 number: *cancellation,
                 lines,
-                by_staff: *by_staff,
+                by: Requester::of(*by_staff, overruled.as_deref()),
             };
             Some(changes::cancel(transaction, id, &requested)?)
         }
         LegStep::Exchange(exchange) => Some(changes::exchange(transaction, id, exchange)?),
-        LegStep::Quote(quote) => Some(LegReplyView::Quoted(changes::quote(transaction, id, quote)?)),
-        LegStep::CheckCancel { lines, by_staff } => Some(changes::check_cancel(transaction, id, lines, *by_staff)?),
+        LegStep::Quote(quote) => Some(changes::quote(transaction, id, quote)?),
+        LegStep::CheckCancel { lines, by } => Some(changes::check_cancel(transaction, id, lines, by)?),
         LegStep::Extend { until } => {
             extend::extend(transaction, id, *until)?;
             None

@@ -103,6 +103,7 @@ impl World {
             }
             "return" => leg(LegStep::Return),
             "cancel-leg" => leg(LegStep::Cancel {
+                overruled: None,
                 cancellation: index(1),
                 lines: numbers(&words[2..].join(" ")),
                 by_staff: false,
@@ -121,6 +122,7 @@ impl World {
                 until: instant(words[1]),
             }),
             "quote" => leg(LegStep::Quote(LegQuote {
+                by: Default::default(),
                 lines: lines(&words[1..]),
                 keeps_prices: self.orders[order_name].order.bundle.is_some(),
                 discounted: self.orders[order_name].order.discounted_lines(0, &lines(&words[1..])),

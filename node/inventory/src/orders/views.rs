@@ -24,6 +24,7 @@ pub(crate) fn order(
             secret: order.secret,
         },
         reference: Reference::new(&venue.slug, id.seq).to_string(),
+        terms: crate::terms::view(venue, booking),
         currency: venue.currency.clone(),
         offset_minutes: booking.offset_minutes(),
         time: now,

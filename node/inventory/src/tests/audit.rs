@@ -440,6 +440,14 @@ fn check_ledger(rows: &MapRows) {
                     .map(|(_, line)| i64::from(line.places()))
                     .sum(),
             ),
+            BookingStatus::Cancelled => {
+                let fees = booking.remaining_goods().filter(|(_, good)| good.is_fee());
+                (
+                    booking.kept_fees(),
+                    tax_by_rate(rows, venue, seq).unwrap_or_else(|| fees.map(|(_, fee)| fee.tax).sum()),
+                    0,
+                )
+            }
             _ => (0, 0, 0),
         };
         assert_eq!(booked, sold, "the journal matches booking {seq}");

@@ -67,6 +67,7 @@
 //! Goods, donations and gift cards in bookings: see `goods/script.rs`.
 //! Relays, subscriptions and templates: see `relay/script.rs`. Invoices: see `invoices/script.rs`.
 //! Gift cards and promo codes: see `vouchers/script.rs`. Owed amounts: see `owed/script.rs`.
+//! Terms of refund and change: see `terms/script.rs`.
 //! Edits of the catalogue and queries of staff: see `staff/script.rs`.
 //!
 //! `quietly LINE` prints nothing, and must not be refused. `quietly 3 LINE` puts three such commands into one entry,

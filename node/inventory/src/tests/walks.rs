@@ -13,6 +13,7 @@ mod orders;
 mod relays;
 mod replicas;
 mod steps;
+mod terms;
 mod waivers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -311,6 +312,7 @@ impl Walk {
             }
         }
         self.end(false);
+        self.overrule_all_terms();
         self.cancel_orders();
         let own_bookings = bookings(&self.first.rows).into_iter();
         for (_, seq, booking) in own_bookings.filter(|(.., booking)| booking.order.is_none()) {

@@ -257,6 +257,7 @@ mod tests {
             status,
             venue: String::new(),
             channel: Channel::Web,
+            terms: Vec::new(),
             currency: String::new(),
             lines: Vec::new(),
             total: 0,

@@ -259,6 +259,12 @@ codes! {
     InvalidAmount "invalid_amount" 422 ClientError false "Amount not allowed"
         "The amount of a donation, gift card or payment is missing, out of bounds, or in another currency."
         "Send an `amount` between the good's `min_amount` and `max_amount`, or no more than is due.";
+    NotRefundable "not_refundable" 409 Conflict false "The tickets are not refundable"
+        "The terms on which the tickets were sold allow no refund, or their last deadline has passed."
+        "See `terms` of the booking. Cancel only other lines, or ask the venue.";
+    NotChangeable "not_changeable" 409 Conflict false "The tickets cannot be changed"
+        "The terms on which the tickets were sold allow no change, or their last deadline has passed."
+        "See `terms` of the booking. Keep these tickets, or ask the venue.";
     StaffOnly "staff_only" 409 Conflict false "Only staff can cancel this"
         "A buyer can cancel goods, donations and gift cards only together with all tickets, and not after a payment at a counter. The tickets of a bundle are cancelled at all its museums."
         "Name only lines of tickets in `lines`, those of a bundle at each museum, or ask the venue.";
@@ -459,6 +465,8 @@ impl Code {
             RefusalCode::DrawerOpen => Self::DrawerOpen,
             RefusalCode::DrawerClosed => Self::DrawerClosed,
             RefusalCode::TooManyScans => Self::TooManyScans,
+            RefusalCode::NotRefundable => Self::NotRefundable,
+            RefusalCode::NotChangeable => Self::NotChangeable,
             RefusalCode::NothingToRebook => Self::NothingToRebook,
             RefusalCode::PartOfOrder => Self::PartOfOrder,
             RefusalCode::PaymentRequired => Self::PaymentRequired,

@@ -4,4 +4,5 @@
 mod calendar;
 mod formats;
 mod language;
+mod terms;
 mod texts;

@@ -77,6 +77,9 @@ impl<'a> Issued<'a> {
 
     /// The name of a line's product or good, and that of its ticket type.
     pub(super) fn names(&self, line: &DocumentLine, texts: &mut Wording) -> (String, Option<String>) {
+        if let Some(name) = texts.language.fee_name(&line.product) {
+            return (name.into_owned(), None);
+        }
         let original = &self.names.language;
         let product = self.product(line);
         let named = match line.kind {

@@ -444,10 +444,23 @@ fn refund_lines(order: &OrderRecord, purpose: RefundPurpose) -> Vec<String> {
         0 => cancellation.leg.to_string(),
         exchanges => format!("{}/exchange/{exchanges}", cancellation.leg),
     };
+    let tickets = cancellation
+        .overruled
+        .iter()
+        .flatten()
+        .map(|id| format!("{leg}/ticket/{}", id.number));
+    let named: Vec<_> = cancellation
+        .lines
+        .iter()
+        .map(|line| format!("{leg}/{line}"))
+        .chain(tickets)
+        .collect();
     match cancellation.by_venue {
         Some(number) => vec![format!("{}/venue/{number}", cancellation.leg)],
-        None if cancellation.lines.is_empty() => vec![format!("{leg}/rest")],
-        None => cancellation.lines.iter().map(|line| format!("{leg}/{line}")).collect(),
+        None if !named.is_empty() => named,
+        // A manager can refund the fees that a cancellation of the rest has kept.
+        None if cancellation.overruled.is_some() => vec![format!("{leg}/all")],
+        None => vec![format!("{leg}/rest")],
     }
 }
 

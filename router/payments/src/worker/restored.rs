@@ -132,6 +132,7 @@ impl Worker {
         let cancel = LegStep::Cancel {
             cancellation: REPAIR,
             lines: Vec::new(),
+            overruled: None,
             by_staff: true,
         };
         let reply = self.leg_command(booking, cancel).await?.map(|leg| leg.reply);

@@ -26,7 +26,7 @@ pub(crate) fn cancelled<'a>(legs: &[Leg<'a>], cancellation: &Cancellation) -> Ve
     };
     let was_taken = |(line, good): &(u16, &GoodView)| match &cancellation.lines[..] {
         // The cancellation that ends a booking does not mark its lines.
-        [] => !good.cancelled,
+        [] => !good.cancelled && !cancellation.has_tickets(),
         lines => lines.contains(line),
     };
     let goods = (FIRST_LINE..).zip(&booking.goods).filter(was_taken);

@@ -4,6 +4,7 @@
 
 mod catalogue;
 mod sentences;
+mod terms;
 
 use std::collections::BTreeMap;
 
@@ -211,7 +212,7 @@ impl Variables {
                 Kind::Confirmation | Kind::Change => bill(writer, news, input.legs.len() > 1),
                 _ => Bill::default(),
             },
-            terms: sentences::terms(input, news, writer),
+            terms: terms::stated(input, news, writer),
             words: WORDS
                 .iter()
                 .map(|(name, id)| (*name, t!(language, id).into_owned()))

@@ -5,6 +5,7 @@
 use rotunda_booking::outcome::{BookingStatus, BookingView, LineView, TicketView};
 use rotunda_booking::time::Timestamp;
 
+use super::terms::BookedTerms;
 use crate::bookings::fees::FeeLine;
 use crate::catalogue::goods::GoodLine;
 use crate::views::{Ticket, channel_label, ticket_label};
@@ -50,6 +51,9 @@ pub(crate) fn write(view: &BookingView) -> String {
         );
     }
     push_money(&mut json, "total", view.total, &view.currency);
+    if !view.terms.is_empty() {
+        push_list(&mut json, ",\"terms\":", &BookedTerms::all(&view.terms, &view.currency));
+    }
     let times = [
         ("created_at", Some(view.created_at)),
         ("expires_at", view.expires_at),
@@ -315,6 +319,7 @@ mod tests {
                     Channel::Reseller,
                     Channel::Phone,
                 ][channel],
+                terms: Vec::new(),
                 currency,
                 lines,
                 total,

@@ -15,6 +15,7 @@ use rotunda_protocol::shard_map::VenueInfo;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use super::overrule::Overruling;
 use super::payment::{Payment, payment_of};
 use super::{HoldLine, fingerprint_line, json, line_field, line_requests};
 use crate::views::{Rebooked, channel_label};
@@ -29,6 +30,12 @@ pub(crate) struct Rebook {
     /// Replace all places of the booking by these.
     #[schema(min_items = 1)]
     lines: Option<Vec<HoldLine>>,
+    /// A manager's reason, which the audit log keeps. With it, tickets can be moved also after their slot or scan.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: Option<String>,
+    /// With `reason`: ids of single tickets to be moved.
+    #[schema(min_items = 1, max_items = 200)]
+    tickets: Option<Vec<String>>,
     /// How a counter settles the price difference. Needs a token. By default, if staff exchange, the cash drawer that
     /// received the booking's cash settles it, if that drawer is open; otherwise the difference is recorded as owed.
     payment: Option<Payment>,
@@ -38,7 +45,8 @@ pub(crate) struct Rebook {
 ///
 /// The exchange succeeds completely or changes nothing. Visitors whose slot and unit stay the same keep their tickets,
 /// and all others get new ones; the response has the old and the new tickets. An exchange is refused once a slot of the
-/// booking has begun or one of its visitors was admitted.
+/// booking has begun or one of its visitors was admitted, unless a manager gives a `reason`. The booking's `terms` bind a
+/// buyer, and `difference` includes their fees.
 #[utoipa::path(
     post, path = "/v1/bookings/{booking}/rebook", tag = "bookings", request_body = Rebook,
     params(
@@ -58,6 +66,7 @@ pub(crate) async fn rebook(
     let canonical = id.to_string();
     let mut fingerprint = Fingerprint::of("rebook");
     fingerprint.text(&canonical);
+    let overruling = Overruling::read(&call, request.reason, request.tickets, &[id], &mut fingerprint)?;
     let (lines, by_slot) = match (request.slot, request.lines) {
         (Some(slot), None) => {
             let slot = slot.parse::<SlotRef>();
@@ -65,7 +74,7 @@ pub(crate) async fn rebook(
             // The fingerprint covers the requested slot, not the resulting lines. When a retry arrives, the booking was
             // already exchanged and would give other lines, but it is still the same request.
             fingerprint.text("slot").text(&slot.to_text());
-            (lines_moved_to(&call, id, &venue, &slot).await?, true)
+            (lines_moved_to(&call, id, &venue, &slot, &overruling).await?, true)
         }
         (None, Some(wanted)) => {
             let lines = line_requests(&call, wanted)?;
@@ -87,15 +96,17 @@ pub(crate) async fn rebook(
         fingerprint: fingerprint.hash64(),
         venue: venue.number,
         actor: None,
-        operation: Operation::Rebook {
+        operation: overruling.operation(Operation::Rebook {
             booking: id,
             nonce: call.state.random.next_u64(),
             lines,
             payment,
-        },
+        }),
     };
     let pointer_of = |code, line| match code {
-        RefusalCode::AlreadyAdmitted => "{booking}".to_owned(),
+        RefusalCode::AlreadyAdmitted | RefusalCode::NotChangeable | RefusalCode::NotRefundable => {
+            "{booking}".to_owned()
+        }
         _ if by_slot => "/slot".to_owned(),
         code => format!("/lines/{line}{}", line_field(code)),
     };
@@ -120,11 +131,15 @@ async fn lines_moved_to(
     id: BookingId,
     venue: &VenueInfo,
     slot: &SlotRef,
+    overruling: &Overruling,
 ) -> Result<Vec<LineRequest>, Problem> {
     let answered = call.query(&Query::Booking { booking: id }, venue.shard).await?;
     let Answer::Booking(view) = answered.answer else {
         return Err(Problem::new(Code::UnknownBooking, "No booking has this id.").issue("{booking}", "no such booking"));
     };
+    if overruling.has_tickets() {
+        return Ok(overruling.lines_moved_to(&view, slot));
+    }
     let mut moved: Vec<LineRequest> = Vec::with_capacity(view.lines.len());
     for line in view.lines.into_iter().filter(|line| !line.cancelled) {
         match moved.iter_mut().find(|known| known.unit == line.unit) {

@@ -22,6 +22,7 @@ use super::cancel_check::{check, refusal_to_split_bundle};
 use super::counter::must_be_of_own_network;
 use super::view::Order;
 use super::{apply, cluster_problem, find, read, read_bookings, report, respond, respond_later};
+use crate::bookings::overrule::Overruling;
 use crate::bookings::payment::{Payment, payment_of};
 
 const INSTANCE: &str = "/v1/orders/{order}/cancel";
@@ -34,6 +35,12 @@ pub(crate) struct CancelOrder {
     /// lines and goods.
     #[schema(example = json!([0]), min_items = 1)]
     lines: Option<Vec<u16>>,
+    /// A manager's reason, which the audit log keeps. With it, tickets can be refunded also after their slot or scan.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: Option<String>,
+    /// With `reason`: ids of single tickets to be refunded.
+    #[schema(min_items = 1, max_items = 200)]
+    tickets: Option<Vec<String>>,
     /// For an order that was paid at a counter: how staff hand out the refund. Default: as it was paid or last refunded.
     payment: Option<Payment>,
 }
@@ -61,28 +68,48 @@ pub(crate) async fn cancel(
     bytes: Bytes,
 ) -> Result<Response, Problem> {
     let key = Key::required(&call.headers, &call.caller)?;
-    let CancelOrder { lines, payment } = body::read_optional(&call.headers, &bytes)?;
+    let CancelOrder {
+        lines,
+        reason,
+        tickets,
+        payment,
+    } = body::read_optional(&call.headers, &bytes)?;
     let found = find(&call, &order, None).await?;
-    let legs = selected_legs(&found, lines.as_deref())?;
+    let mut fingerprint = Fingerprint::of("cancel_order");
+    fingerprint.text(&found.id.to_string());
+    let bookings: Vec<_> = found.order.legs.iter().map_while(|leg| leg.booking).collect();
+    let overruling = Overruling::read(&call, reason, tickets, &bookings, &mut fingerprint)?;
+    let mut legs = match lines {
+        None if overruling.has_tickets() => Vec::new(),
+        _ => selected_legs(&found, lines.as_deref())?,
+    };
+    for (leg, booking) in (0..).zip(bookings) {
+        let has_tickets = !overruling.requester(&call, booking).tickets().is_empty();
+        if has_tickets && legs.iter().all(|(known, _)| *known != leg) {
+            legs.push((leg, Vec::new()));
+        }
+    }
     let count = legs.len();
     for (leg, _) in &legs {
         must_be_of_own_network(&call, &found, *leg)?;
     }
-    let mut fingerprint = Fingerprint::of("cancel_order");
-    fingerprint.text(&found.id.to_string());
     for line in lines.iter().flatten() {
         fingerprint.number(u64::from(*line));
     }
     let refund_by = payment.map(|payment| payment_of(&call, payment, &mut fingerprint));
     let (refund_by, fingerprint) = (refund_by.transpose()?, fingerprint.hash64());
-    let command = |name, requested| Command {
-        key: Some(key.command(&call.caller, name, found.id.venue)),
-        fingerprint,
-        ..report(&call, found.id, requested)
+    let command = |name, requested| {
+        let requested = report(&call, found.id, requested);
+        Command {
+            key: Some(key.command(&call.caller, name, found.id.venue)),
+            fingerprint,
+            operation: overruling.operation(requested.operation),
+            ..requested
+        }
     };
     let pointer_of = |line| pointer(lines.as_deref(), line);
     let requested = if call.needs(RULES_V4).is_ok() {
-        let check = check(&call, &found, &legs).await?;
+        let check = check(&call, &found, &legs, &overruling).await?;
         Report::CancellationChecked { legs, refund_by, check }
     } else {
         if let Some(refusal) = refusal_to_split_bundle(&call, &found, &legs).await? {
@@ -155,6 +182,9 @@ pub(crate) async fn cancel(
 
 /// Whether the museum had cancelled the lines of a cancellation before.
 fn was_cancelled(booking: &BookingView, cancellation: &Cancellation) -> bool {
+    if cancellation.has_tickets() {
+        return false;
+    }
     let is_cancelled = |line: &u16| match goods::index_of(*line) {
         Some(index) => booking.goods.get(index).is_some_and(|good| good.cancelled),
         None => booking.lines.get(usize::from(*line)).is_some_and(|line| line.cancelled),

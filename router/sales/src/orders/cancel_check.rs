@@ -10,12 +10,14 @@ use rotunda_front::call::{Call, unexpected_outcome};
 use rotunda_front::problem::Problem;
 
 use super::{read_legs, take_leg_step};
+use crate::bookings::overrule::Overruling;
 
 /// The lines of a refusal have their numbers in the order.
 pub(super) async fn check(
     call: &Call,
     order: &OrderView,
     legs: &[(u16, Vec<u16>)],
+    overruling: &Overruling,
 ) -> Result<CancellationCheck, Problem> {
     let refused = |Refusal {
                        code, detail, lines, ..
@@ -34,14 +36,14 @@ pub(super) async fn check(
     if record.state.status != OrderStatus::Done {
         return Ok(CancellationCheck::Refunds(0));
     }
-    let by_staff = call.caller.role().is_staff();
     let ask = |(leg, lines): &(u16, Vec<u16>)| {
         let (leg, lines) = (*leg, lines.clone());
         let booking = record.legs[usize::from(leg)].booking?;
+        let by = overruling.requester(call, booking);
         Some(async move {
             Ok::<_, Problem>((
                 leg,
-                take_leg_step(call, booking, LegStep::CheckCancel { lines, by_staff }).await?,
+                take_leg_step(call, booking, LegStep::CheckCancel { lines, by }).await?,
             ))
         })
     };

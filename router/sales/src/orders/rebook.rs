@@ -9,9 +9,10 @@ use http::StatusCode;
 use rotunda_booking::command::{Command, LineRequest};
 use rotunda_booking::ids::{BookingId, SlotRef};
 use rotunda_booking::orders::{
-    ExchangeState, Instruction, LegQuote, LegReplyView, LegStep, LegView, OrderStatus, OrderView, Report,
+    ExchangeState, Instruction, LegQuote, LegReplyView, LegStep, OrderStatus, OrderView, Report,
 };
 use rotunda_booking::outcome::{Outcome, RefusalCode};
+use rotunda_booking::terms::Requester;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json, no_store, unexpected_outcome};
 use rotunda_front::idempotency::{Fingerprint, Key};
@@ -23,6 +24,7 @@ use utoipa::ToSchema;
 use super::counter::must_be_of_own_network;
 use super::view::Order;
 use super::{apply, cluster_problem, find, read, read_leg, report, respond, respond_later, take_leg_step};
+use crate::bookings::overrule::Overruling;
 use crate::bookings::{HoldLine, fingerprint_line, line_field, line_requests, too_many_held_places};
 use crate::views::Money;
 
@@ -43,6 +45,12 @@ pub(crate) struct RebookOrder {
     /// Replace all places at this museum by these. Not for bundles.
     #[schema(min_items = 1)]
     lines: Option<Vec<HoldLine>>,
+    /// A manager's reason, which the audit log keeps. With it, tickets can be moved also after their slot or scan.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: Option<String>,
+    /// With `reason`: ids of single tickets to be moved.
+    #[schema(min_items = 1, max_items = 200)]
+    tickets: Option<Vec<String>>,
     /// Only check the exchange, and return its difference in price. Changes nothing, and needs no `Idempotency-Key`.
     #[serde(default)]
     dry_run: bool,
@@ -53,6 +61,9 @@ pub(crate) struct RebookOrder {
 pub(crate) struct ExchangeQuote<'a> {
     /// What the buyer would have to pay; negative if money would be refunded.
     difference: Money<'a>,
+    /// The fees of the terms, which `difference` includes. Missing if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fee: Option<Money<'a>>,
 }
 
 /// The order or, with `dry_run`, the difference in price.
@@ -94,6 +105,7 @@ pub(crate) async fn rebook(
     must_be_of_own_network(&call, &found, leg)?;
     let mut fingerprint = Fingerprint::of("rebook_order");
     fingerprint.text(&found.id.to_string()).number(u64::from(leg));
+    let overruling = Overruling::read(&call, request.reason, request.tickets, &[booking], &mut fingerprint)?;
     let (by_slot, slots) = match (request.slot, request.slots) {
         (slot, None) => (slot.is_some().then_some("/slot"), slot.map(|slot| vec![slot])),
         (None, Some(slots)) if found.order.bundle.is_some() && !slots.is_empty() => (Some("/slots"), Some(slots)),
@@ -110,7 +122,11 @@ pub(crate) async fn rebook(
             for slot in &slots {
                 fingerprint.text("slot").text(&slot.to_text());
             }
-            let lines = lines_moved_to(&call, &found, booking, &slots, at).await?;
+            let lines = match &slots[..] {
+                _ if !overruling.has_tickets() => lines_moved_to(&call, &found, booking, &slots, at).await?,
+                [slot] => overruling.lines_moved_to(&read_leg(&call, booking).await?, slot),
+                _ => return Err(body::invalid_field(at, "single tickets move to one slot; send `slot`")),
+            };
             super::bundle_dates::check_exchange(&call, &found, booking.venue, &lines, at).await?;
             lines
         }
@@ -135,7 +151,15 @@ pub(crate) async fn rebook(
         super::request::must_leave_numbers_for_goods(others + lines.len())?;
     }
     let Some(key) = key else {
-        return quote(&call, &found, booking, lines, by_slot).await;
+        return quote(
+            &call,
+            &found,
+            booking,
+            lines,
+            overruling.requester(&call, booking),
+            by_slot,
+        )
+        .await;
     };
     let command_key = key.command(&call.caller, "rebook_order", found.id.venue);
     let unpaid_holds = &call.state.unpaid_holds;
@@ -143,10 +167,12 @@ pub(crate) async fn rebook(
     unpaid_holds
         .add(&call.caller, command_key, places)
         .map_err(|too_many| too_many_held_places(&call, &too_many))?;
+    let requested = report(&call, found.id, Report::ExchangeRequested { leg, lines });
     let command = Command {
         key: Some(command_key),
         fingerprint: fingerprint.hash64(),
-        ..report(&call, found.id, Report::ExchangeRequested { leg, lines })
+        operation: overruling.operation(requested.operation),
+        ..requested
     };
     // A retry gets the stored answer, in which the exchange of this request is still the last one.
     let stored = apply(&call, &command, "/v1/orders/{order}/rebook").await;
@@ -207,6 +233,7 @@ async fn quote(
     order: &OrderView,
     booking: BookingId,
     lines: Vec<LineRequest>,
+    by: Requester,
     by_slot: Option<&str>,
 ) -> Result<Response, Problem> {
     let record = &order.order;
@@ -219,6 +246,7 @@ async fn quote(
     let step = LegStep::Quote(LegQuote {
         discounted: record.discounted_lines(leg.unwrap_or_default() as u16, &lines),
         lines,
+        by,
         keeps_prices: record.bundle.is_some(),
         held: holds.rfind(|held| held.venue == booking.venue),
     });
@@ -227,24 +255,23 @@ async fn quote(
             let code = refusal.code;
             Err(Problem::from_refusal(refusal, |line| pointer(code, line, by_slot)))
         }
-        Outcome::Leg(leg) => match *leg {
-            LegView {
-                reply: Some(LegReplyView::Quoted(difference)),
-                ..
-            } => {
-                let difference = Money::new(difference, &order.currency);
-                let body = RebookedOrder::Quote(ExchangeQuote { difference });
-                Ok(no_store(json(StatusCode::OK, &body)))
-            }
-            _ => Err(unexpected_outcome(&Outcome::Leg(leg))),
-        },
+        Outcome::Leg(leg) => {
+            let money = |amount| Money::new(amount, &order.currency);
+            let (difference, fee) = match leg.reply {
+                Some(LegReplyView::Quoted(difference)) => (money(difference), None),
+                Some(LegReplyView::QuotedWithFee(difference, fee)) => (money(difference), Some(money(fee))),
+                _ => return Err(unexpected_outcome(&Outcome::Leg(leg))),
+            };
+            let body = RebookedOrder::Quote(ExchangeQuote { difference, fee });
+            Ok(no_store(json(StatusCode::OK, &body)))
+        }
         other => Err(unexpected_outcome(&other)),
     }
 }
 
 fn pointer(code: RefusalCode, line: u16, by_slot: Option<&str>) -> String {
     match code {
-        RefusalCode::AlreadyAdmitted => "{order}".to_owned(),
+        RefusalCode::AlreadyAdmitted | RefusalCode::NotChangeable | RefusalCode::NotRefundable => "{order}".to_owned(),
         code => by_slot.map_or_else(|| format!("/lines/{line}{}", line_field(code)), str::to_owned),
     }
 }

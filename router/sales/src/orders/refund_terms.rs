@@ -1,12 +1,13 @@
-//! What a buyer can still cancel or exchange, and until when. This restates the rules of `rotunda_booking`: a museum
-//! cancels or exchanges all its places of an order while none of their slots has begun and none of their visitors was
-//! admitted. A cancellation refunds the full price. Items and donations can be cancelled together with all places at
-//! their museum, unless they were paid at a counter. Gift cards are left out, because somebody may have used them. A
+//! What a buyer can still cancel or exchange, until when, and for which fee. This restates the rules of the shards: a
+//! museum cancels or exchanges its places of an order on their terms, while none of their slots has begun and none of
+//! their visitors was admitted. Items and donations can be cancelled together with all places at their museum, unless
+//! they were paid at a counter. Gift cards are left out, because somebody may have used them. Fees are not refunded. A
 //! bundle is cancelled at all its museums or at none.
 
-use rotunda_booking::catalogue::GoodKind;
+use rotunda_booking::catalogue::{GoodKind, TermStep, Terms};
 use rotunda_booking::command::Channel;
 use rotunda_booking::goods::FIRST_LINE;
+use rotunda_booking::money::Payable;
 use rotunda_booking::orders::OrderRecord;
 use rotunda_booking::outcome::{BookingStatus, BookingView, TicketStatus};
 use rotunda_booking::time::Timestamp;
@@ -15,15 +16,18 @@ use utoipa::ToSchema;
 
 use crate::views::Money;
 
-/// The places that the buyer can still cancel or move: those at the museums where no slot has begun and nobody was
-/// admitted.
+/// The places that the buyer can still cancel or move: those whose terms allow it, at the museums where no slot has
+/// begun and nobody was admitted.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct RefundTerms<'a> {
-    /// When the first of these slots begins. Its museum refuses from then on.
+    /// Until when a cancellation of `lines` refunds `amount`. Without lines: the next deadline for a change.
     #[schema(format = DateTime)]
     until: String,
-    /// What a cancellation of `lines` refunds: their full price.
+    /// What a cancellation of `lines` refunds now: their price, less `fee`.
     amount: Money<'a>,
+    /// The cancellation fee. Missing if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fee: Option<Money<'a>>,
     /// The lines that can be cancelled, as a cancellation names them. They include items and donations, but no gift cards.
     /// Empty for a bundle of which one museum would refuse.
     #[schema(example = json!([0]))]
@@ -31,45 +35,114 @@ pub(crate) struct RefundTerms<'a> {
     /// Ids of the venues whose places can be cancelled or moved.
     #[schema(example = json!(["lisbon-tides"]))]
     venues: Vec<&'a str>,
+    /// Only if the order has terms: the venues whose places can be moved. Without terms, all of `venues` move them for
+    /// free.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes: Option<Vec<ChangeTerms<'a>>>,
+}
+
+/// The terms on which all places at one museum can be moved now.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ChangeTerms<'a> {
+    /// Venue id.
+    venue: &'a str,
+    /// Until when `fee` applies.
+    #[schema(format = DateTime)]
+    until: String,
+    /// The fee, besides any difference in price.
+    fee: Money<'a>,
+}
+
+/// A line that its terms allow to cancel or to move.
+struct Allowed {
+    /// Its number in the order.
+    line: u16,
+    price: i64,
+    fee: i64,
+    /// The deadline, with the UTC offset of the slot.
+    until: (Timestamp, i16),
 }
 
 impl<'a> RefundTerms<'a> {
-    /// `legs` has each booking with the number of its first line in the order. `None` if nothing can be cancelled.
+    /// `legs` has each booking with the number of its first line in the order. `None` if nothing can be cancelled or
+    /// moved.
     pub(super) fn new(
         order: &OrderRecord,
-        legs: impl Iterator<Item = (u16, &'a BookingView)>,
+        legs: impl Iterator<Item = (u16, &'a BookingView)> + Clone,
         currency: &'a str,
         now: Timestamp,
     ) -> Option<Self> {
+        let has_terms = legs.clone().any(|(_, booking)| !booking.terms.is_empty());
+        let legs = legs.filter(|(_, booking)| has_places(booking));
+        let refunds = |leg| allowed(leg, |terms| terms.refund.as_deref(), now);
+        let is_locked = order.bundle.is_some() && legs.clone().flat_map(refunds).any(|line| line.is_none());
         let (mut lines, mut goods, mut venues) = (Vec::new(), Vec::new(), Vec::new());
-        let mut is_locked = false;
-        for (first, booking) in legs {
-            if !can_be_changed(booking, now) {
-                is_locked |= order.bundle.is_some() && has_places(booking);
-                continue;
+        let (mut moved, mut changes) = (Vec::new(), Vec::new());
+        for leg @ (_, booking) in legs {
+            let (venue, known) = (booking.venue.as_str(), lines.len() + moved.len());
+            if !is_locked {
+                let refunds = refunds(leg);
+                let was_at_counter = booking.channel == Channel::Counter || order.state.was_paid_at_counter();
+                if refunds.iter().all(Option::is_some) && !was_at_counter {
+                    let numbered = (FIRST_LINE..).zip(&booking.goods).filter(|(_, good)| !good.cancelled);
+                    goods.extend(numbered.filter(|(_, good)| {
+                        !matches!(good.kind, GoodKind::GiftCard | GoodKind::Fee) && !good.has_used_pass()
+                    }));
+                }
+                lines.extend(refunds.into_iter().flatten());
             }
-            lines.extend((first..).zip(&booking.lines).filter(|(_, line)| !line.cancelled));
-            if booking.channel != Channel::Counter && !order.state.was_paid_at_counter() {
-                let numbered = (FIRST_LINE..).zip(&booking.goods);
-                goods.extend(
-                    numbered.filter(|(_, good)| {
-                        !good.cancelled && good.kind != GoodKind::GiftCard && !good.has_used_pass()
-                    }),
-                );
+            let movable = allowed(leg, |terms| terms.change.as_deref(), now);
+            if let Some(movable) = movable.into_iter().collect::<Option<Vec<_>>>() {
+                changes.push(ChangeTerms {
+                    venue,
+                    until: first_deadline(&movable)?,
+                    fee: Money::new(movable.iter().map(|line| line.fee).sum(), currency),
+                });
+                moved.extend(movable);
             }
-            venues.push(booking.venue.as_str());
+            venues.extend((lines.len() + moved.len() > known).then_some(venue));
         }
-        let earliest = lines.iter().map(|(_, line)| &line.slot).min_by_key(|slot| slot.start)?;
-        let totals = lines.iter().map(|(number, line)| (*number, line.total));
-        let totals = totals.chain(goods.iter().map(|(number, good)| (*number, good.total)));
-        let totals = totals.filter(|_| !is_locked);
+        let fee: i64 = lines.iter().map(|line| line.fee).sum();
+        let prices = lines.iter().map(|line| (line.line, line.price));
+        let prices = prices.chain(goods.iter().map(|(number, good)| (*number, good.total)));
         Some(Self {
-            until: earliest.start.to_rfc3339(earliest.offset_minutes),
-            amount: Money::new(totals.clone().map(|(_, total)| total).sum(), currency),
-            lines: totals.map(|(number, _)| number).collect(),
+            until: first_deadline(&lines).or_else(|| first_deadline(&moved))?,
+            amount: Money::new(prices.clone().map(|(_, price)| price).sum::<i64>() - fee, currency),
+            fee: (fee > 0).then(|| Money::new(fee, currency)),
+            lines: prices.map(|(number, _)| number).collect(),
             venues,
+            changes: has_terms.then_some(changes),
         })
     }
+}
+
+/// An element for each remaining line of a leg: `None` if the museum would refuse.
+fn allowed(
+    (first, booking): (u16, &BookingView),
+    rule: fn(&Terms) -> Option<&[TermStep]>,
+    now: Timestamp,
+) -> Vec<Option<Allowed>> {
+    let (is_open, payable) = (can_be_changed(booking, now), Payable::of(&booking.currency));
+    let lines = (first..).zip(&booking.lines).filter(|(_, line)| !line.cancelled);
+    let lines = lines.map(|(number, line)| {
+        let known = booking.terms.iter().find(|known| known.product == line.slot.product);
+        let step = TermStep::at(known.and_then(|known| rule(&known.terms)), line.slot.start, now)?;
+        is_open.then(|| Allowed {
+            line: number,
+            price: line.total,
+            fee: step.fee_for(line.quantity, line.total, payable.step),
+            until: (step.deadline(line.slot.start), line.slot.offset_minutes),
+        })
+    });
+    lines.collect()
+}
+
+fn first_deadline(lines: &[Allowed]) -> Option<String> {
+    let (deadline, offset) = lines
+        .iter()
+        .map(|line| line.until)
+        .min_by_key(|(deadline, _)| *deadline)?;
+    Some(deadline.to_rfc3339(offset))
 }
 
 fn has_places(booking: &BookingView) -> bool {
@@ -84,7 +157,6 @@ fn can_be_changed(booking: &BookingView, now: Timestamp) -> bool {
         )
     };
     booking.status == BookingStatus::Confirmed
-        && has_places(booking)
         && booking.lines.iter().all(|line| line.cancelled || now < line.slot.start)
         && !booking.tickets.iter().any(|ticket| was_admitted(ticket.status))
 }

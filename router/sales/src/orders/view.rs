@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 use super::debits_view::Debits;
 use super::refund_terms::RefundTerms;
 use crate::bookings::fees::FeeLine;
+use crate::bookings::terms::BookedTerms;
 use crate::catalogue::goods::GoodLine;
 use crate::views::{Money, Ticket};
 
@@ -138,6 +139,10 @@ pub(crate) struct Leg<'a> {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     items: Vec<Item<'a>>,
     total: Money<'a>,
+    /// The terms of refund and change. Until the order is done only the first museum has them here; `booking` always
+    /// has them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    terms: Vec<BookedTerms<'a>>,
 }
 
 /// A line of an order.
@@ -332,6 +337,11 @@ impl<'a> Order<'a> {
                     .map(|(number, line)| Item::new(number, line, is_gone(line), currency))
                     .collect(),
                 total: Money::new(price.total, currency),
+                terms: match booking {
+                    Some(booking) => BookedTerms::all(&booking.terms, currency),
+                    None if leg.venue == view.id.venue => BookedTerms::all(&view.terms, currency),
+                    None => Vec::new(),
+                },
             });
         }
         // Only the booking has the codes of gift cards.

@@ -13,6 +13,7 @@ pub(super) mod held;
 pub(super) mod invoices;
 pub(super) mod lookup;
 pub(super) mod pay;
+mod terms;
 mod tickets;
 
 use http::Method;
@@ -26,11 +27,11 @@ use super::selection::{field_name, unit_field};
 use super::visit::{Fields, Visit, checked, with_query};
 use super::{Outcome, extras, people};
 use crate::api::Failure;
-use crate::model::{Good, GoodLine, Item, Moment, Order, OrderStatus, Product, Unit, Venue};
+use crate::model::{Good, Item, Moment, Order, OrderStatus, Product, Unit, Venue};
 use crate::response::Response;
 
 /// The texts that the field `note` of an order's address may name. A form that was refused leads there.
-const NOTES: [&str; 11] = [
+const NOTES: [&str; 12] = [
     "note-amount-not-taken",
     "note-amount-too-small",
     "note-cancel-refused",
@@ -40,6 +41,7 @@ const NOTES: [&str; 11] = [
     "note-no-provider",
     "note-partly-cancelled",
     "note-payment-refused",
+    "note-refund-changed",
     "note-too-late",
     "note-too-many-payments",
 ];
@@ -160,33 +162,6 @@ impl Purchase {
             goods,
             documents: Vec::new(),
         })
-    }
-
-    /// Leaves out the places that cannot be changed or cancelled any more, such as those at a museum of a pass that the
-    /// buyer has visited, and the goods that cannot be cancelled with the rest. Returns whether there were any.
-    fn retain_refundable(&mut self) -> bool {
-        let Some(terms) = &self.order.refund_terms else {
-            return false;
-        };
-        let (mut has_others, mut tax) = (false, 0_i64);
-        for leg in &mut self.order.legs {
-            let only_moves = terms.lines.is_empty() && terms.venues.contains(&leg.venue);
-            let is_refundable = |item: &Item| terms.lines.contains(&item.line) || only_moves && !item.cancelled;
-            has_others |= leg.items.iter().any(|item| !item.cancelled && !is_refundable(item));
-            leg.items.retain(is_refundable);
-            tax = leg
-                .items
-                .iter()
-                .map(|item| item.tax.amount)
-                .fold(tax, i64::saturating_add);
-        }
-        let is_refundable = |good: &GoodLine| terms.lines.contains(&good.line);
-        let goods = &mut self.order.goods;
-        has_others |= goods.iter().any(|good| !good.cancelled && !is_refundable(good));
-        goods.retain(is_refundable);
-        tax = goods.iter().map(|good| good.tax.amount).fold(tax, i64::saturating_add);
-        (self.order.total.amount, self.order.tax.amount) = (terms.amount.amount, tax);
-        has_others
     }
 
     fn home(&self) -> &Venue {

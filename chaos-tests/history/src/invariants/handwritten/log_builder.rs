@@ -205,6 +205,7 @@ pub(super) fn held(at: i64, seq: u64, n: i64, quantity: u32) -> (Operation, Book
         status: BookingStatus::Held,
         venue: "house".to_owned(),
         channel: Channel::Web,
+        terms: Vec::new(),
         currency: "EUR".to_owned(),
         lines: vec![LineView {
             slot: slot(n),

@@ -139,6 +139,7 @@ fn booking_view() -> BoxedStrategy<BookingView> {
             status,
             venue,
             channel,
+            terms: Vec::new(),
             currency,
             lines,
             total,

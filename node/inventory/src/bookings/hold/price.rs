@@ -12,6 +12,7 @@ use crate::bookings::rows::sale::SaleDetails;
 use crate::bookings::rows::{Line, Lines, Marks};
 use crate::catalogue::Catalogue;
 use crate::slots::SlotDemand;
+use crate::terms::BookedTerms;
 use crate::{fees, goods};
 
 /// Returns the lines with their prices at `now`, in order of the request.
@@ -135,7 +136,7 @@ pub(super) fn sale_details(
 ) -> Result<Option<Box<SaleDetails>>, Refusal> {
     let extras = extras.filter(|extras| !extras.goods.is_empty());
     let with_fees = with_fees && !catalogue.fee_numbers.is_empty();
-    if extras.is_none() && !with_fees && catalogue.definition.seller.is_none() {
+    if extras.is_none() && !with_fees && !catalogue.has_terms && catalogue.definition.seller.is_none() {
         return Ok(None);
     }
     let mut sale = SaleDetails {
@@ -145,6 +146,9 @@ pub(super) fn sale_details(
     if let Some(extras) = extras {
         sale.goods = goods::price(catalogue, extras, request.channel, rules)?;
         sale.offset_minutes = extras.offset_minutes;
+    }
+    if catalogue.has_terms {
+        sale.terms = BookedTerms::of_hold(catalogue, lines);
     }
     if with_fees {
         sale.goods.extend(fees::price(catalogue, lines, request.channel)?);

@@ -9,12 +9,15 @@ use super::Booking;
 use crate::catalogue::Catalogue;
 use crate::fees::FeeBasis;
 use crate::passes::SoldPass;
+use crate::terms::BookedTerms;
 
 /// What a booking stores about its sale besides the slot lines. A booking without goods at a venue without a seller has
 /// none.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
 pub(crate) struct SaleDetails {
     pub(crate) goods: Vec<Good>,
+    #[wire(added = 128)]
+    pub(crate) terms: BookedTerms,
     /// The tax rate of each current slot line when it was priced, in basis points. Empty if the venue had no seller.
     pub(crate) tax_rates: Vec<u32>,
     /// UTC offset of the venue at the time of the hold, in minutes. Used only if the booking has no slot line.
@@ -110,7 +113,11 @@ impl Booking {
 
     /// Replaces the stored tax rates of the slot lines.
     pub(crate) fn set_tax_rates(&mut self, rates: Vec<u32>) {
-        if rates.is_empty() && self.goods().is_empty() {
+        let has_terms = self
+            .sale
+            .as_ref()
+            .is_some_and(|sale| sale.terms != BookedTerms::default());
+        if rates.is_empty() && self.goods().is_empty() && !has_terms {
             self.sale = None;
         } else {
             self.sale.get_or_insert_default().tax_rates = rates;

@@ -58,8 +58,7 @@ impl Change<'_, '_> {
             && legs.iter().any(|(leg, lines)| *leg == 0 && has_goods(lines))
             && legs::booking_of(self.transaction, self.id)?
                 .remaining_goods()
-                .next()
-                .is_some()
+                .any(|(_, good)| !good.is_fee())
         {
             let detail = "goods that were paid at a counter are cancelled by the venue's staff; name only lines of \
                           tickets, or ask the venue";

@@ -5,6 +5,7 @@ use rotunda_booking::orders::{
     Event, ExchangeAnswer, ExchangeRecord, ExchangeState, Fee, NewPayment, PaymentRecord, PaymentState, RefundAnswer,
     Report,
 };
+use rotunda_booking::terms::Requester;
 
 use super::{Change, MAX_TEXT};
 use crate::machine::CommandError;
@@ -252,9 +253,19 @@ impl Change<'_, '_> {
         Ok(())
     }
 
+    /// Marks the cancellations that a manager has requested just now, each with its leg's single tickets.
+    pub(super) fn record_overruling(&mut self, by: &Requester) {
+        let Requester::Manager(tickets) = by else { return };
+        for new in &mut self.record.state.cancellations[self.before.state.cancellations.len()..] {
+            let venue = self.record.legs[usize::from(new.leg)].venue;
+            new.overruled = Some(tickets.iter().filter(|ticket| ticket.venue == venue).copied().collect());
+        }
+    }
+
     /// Stores the new places of an exchange that was requested just now, and forgets those of exchanges that have
     /// ended.
-    pub(super) fn record_exchange(&mut self, report: &Report, nonce: u64) -> Result<(), CommandError> {
+    pub(super) fn record_exchange(&mut self, report: &Report, nonce: u64, by: &Requester) -> Result<(), CommandError> {
+        let is_v4 = self.is_v4();
         let record = &mut self.record;
         if record.exchanges.len() < record.state.exchanges.len()
             && let Report::ExchangeRequested { lines, .. } = report
@@ -265,12 +276,13 @@ impl Change<'_, '_> {
                 lines: lines.clone(),
                 nonce,
                 expires_at: self.transaction.now.plus_minutes(minutes),
+                by: if is_v4 { by.clone() } else { Requester::Buyer },
                 held: None,
             });
         }
         for (known, exchange) in record.exchanges.iter_mut().zip(&record.state.exchanges) {
             if exchange.state >= ExchangeState::Done {
-                known.lines = Vec::new();
+                (known.lines, known.by) = Default::default();
             }
         }
         Ok(())

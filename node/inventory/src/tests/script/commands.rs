@@ -119,6 +119,7 @@ impl World {
                 lines: words[1..].iter().map(|line| line.parse().unwrap()).collect(),
                 payment,
             },
+            "overrule" => self.overrule(words),
             "call-off" => Operation::CancelVisits {
                 visits: visits(words[0]),
                 bookings: words[1..].iter().map(|name| self.booking(name).seq).collect(),

@@ -54,7 +54,9 @@ impl Walk {
         {
             self.cash_counted += counted - view.float;
         }
+        self.check_terms(command, &reply.outcome);
         if let Outcome::Rebooked { booking, .. } = &reply.outcome
+            && !matches!(command.operation, Operation::Overrule(_))
             && !self.tours_may_fail
         {
             check_kept_tickets(&self.latest[&booking.id], booking);

@@ -79,6 +79,7 @@ impl Walk {
                 lines: (0..3).filter(|line| bits >> line & 1 == 1).collect(),
                 payment: random_payment(choice / 7),
             }),
+            Step::Terms(action, choice) => self.terms_act(*action, *choice),
             Step::Rebook(choice, lines) => {
                 let nonce = self.sent.len() as u64;
                 self.queue(Operation::Rebook {

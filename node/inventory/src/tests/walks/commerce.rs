@@ -191,7 +191,7 @@ impl Walk {
         Some(())
     }
 
-    fn queue_as_staff(&mut self, venue: VenueNo, operation: Operation) {
+    pub(super) fn queue_as_staff(&mut self, venue: VenueNo, operation: Operation) {
         let mut command = self.new_command(venue, operation);
         command.actor = Some(Box::new(Actor {
             name: "staff".to_owned(),

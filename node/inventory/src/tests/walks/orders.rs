@@ -210,7 +210,7 @@ impl Walk {
         }
     }
 
-    fn leg_booking(&self, booking: BookingId) -> BookingView {
+    pub(super) fn leg_booking(&self, booking: BookingId) -> BookingView {
         match queries::answer(&self.first.rows, &Query::Booking { booking }).unwrap() {
             Answer::Booking(view) => view,
             other => panic!("{other:?} is no booking"),

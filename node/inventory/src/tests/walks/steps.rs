@@ -21,6 +21,7 @@ pub(super) enum Step {
     Cancel(usize),
     /// Some lines of a booking, as a bit mask.
     CancelLines(usize, u8),
+    Terms(super::terms::TermsAction, usize),
     Rebook(usize, Vec<(u8, u8, u32)>),
     /// Ticket, device, number of the scan, exit.
     Admit(usize, u8, u8, bool),
@@ -85,7 +86,7 @@ pub(super) fn device_minute() -> impl Strategy<Value = i64> {
 }
 
 /// The steps of orders. The number chooses a buyer's action.
-fn order_steps() -> impl Strategy<Value = Step> {
+pub(super) fn order_steps() -> impl Strategy<Value = Step> {
     let choice = || 0..1000usize;
     let line = (0..6u8, 0..3u8, 0..3u32);
     let channel = prop_oneof![Just(Channel::Web), Just(Channel::Counter)];

@@ -108,11 +108,15 @@ impl<'a> Writer<'a> {
     }
 
     /// `€28.00`, or `free`. All legs of an order have the same currency.
-    pub(super) fn money(&self, amount: i64) -> String {
-        let currency = Currency {
+    pub(super) fn currency(&self) -> Currency<'_> {
+        Currency {
             code: &self.venue.currency,
             digits: self.venue.currency_digits,
-        };
+        }
+    }
+
+    pub(super) fn money(&self, amount: i64) -> String {
+        let currency = self.currency();
         match amount {
             0 => self.language.price(0, currency),
             _ => self.language.money(amount, currency),

@@ -2,14 +2,13 @@
 
 use rotunda_booking::catalogue::GoodKind;
 use rotunda_booking::orders::{DebitSource, OrderStatus, RefundPurpose, RefundState};
-use rotunda_booking::outcome::TicketStatus;
 use rotunda_booking::vouchers::Voucher;
 use rotunda_languages::t;
 
 use super::{Writer, when};
 use crate::news::{News, Occasion};
-use crate::visits::{self, Visit, local_start};
-use crate::{Input, Kind, goods};
+use crate::visits::{Visit, local_start};
+use crate::{Input, Kind};
 
 pub(super) struct Heading {
     pub(super) subject: String,
@@ -118,6 +117,7 @@ pub(super) fn paragraphs(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>
         };
         paragraphs.push(sentence.into_owned());
     }
+    paragraphs.extend(super::terms::kept_fees(input, news, writer));
     // The amount is the news of a refund, so it comes before the reason.
     if news.kind() == Kind::Refund && !has_failed {
         paragraphs.reverse();
@@ -160,37 +160,6 @@ pub(super) fn directions(writer: &Writer<'_>, visit: &Visit<'_>) -> String {
             place = place,
             day = day,
             time = language.time(start.time())
-        ),
-    }
-    .into_owned()
-}
-
-/// Until when the buyer can change or cancel, as on the order's page: at each museum where no slot has begun and nobody
-/// was admitted. Empty if there is none, or if the mail is not about the museum whose deadline comes first.
-pub(super) fn terms(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>) -> String {
-    let (language, all) = (writer.language, visits::remaining(input.legs));
-    let has_begun = |visit: &&Visit<'_>| {
-        let mut tickets = visit.tickets.iter();
-        visit.slot.start <= input.now || tickets.any(|(ticket, _)| ticket.status != TicketStatus::Valid)
-    };
-    let begun: Vec<usize> = all.iter().filter(has_begun).map(|visit| visit.leg).collect();
-    let open: Vec<_> = all.iter().filter(|visit| !begun.contains(&visit.leg)).collect();
-    let Some(first) = open
-        .first()
-        .filter(|first| news.visits.iter().any(|visit| visit.leg == first.leg))
-    else {
-        return String::new();
-    };
-    let until = language.day_and_time(local_start(first.slot));
-    let tickets: i64 = open.iter().flat_map(|visit| &visit.lines).map(|line| line.total).sum();
-    let is_home_open = open.iter().any(|visit| visit.leg == 0);
-    match tickets + if is_home_open { goods::refundable(input.legs) } else { 0 } {
-        0 => t!(language, "terms-of-change-free", until = until),
-        amount => t!(
-            language,
-            "terms-of-change",
-            until = until,
-            amount = writer.money(amount)
         ),
     }
     .into_owned()

@@ -3,6 +3,7 @@
 
 use maud::html;
 use rotunda_languages::t;
+use rotunda_languages::terms::Rule;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -22,6 +23,7 @@ use crate::shop::{Outcome, month, opening, people};
 #[derive(Deserialize)]
 struct Quote {
     difference: Money,
+    fee: Option<Money>,
 }
 
 /// The places of an order at one museum, and what the visitor wants instead.
@@ -41,8 +43,12 @@ impl<'a> Change<'a> {
     async fn of(visit: &Visit<'_>, purchase: &'a Purchase) -> Result<Option<Self>, Failure> {
         let mut entries = purchase.entries();
         entries.retain(|entry| visit.field("venue").is_none_or(|venue| entry.venue.id == venue));
+        // The products of a bundle move one by one, also at one museum.
+        let is_bundle = purchase.order.bundle.is_some();
+        let part = visit.field("part").filter(|_| is_bundle);
+        entries.retain(|entry| part.is_none_or(|part| entry.items[0].product == part));
         let is_one_slot = entries.len() == 1;
-        entries.dedup_by_key(|entry| &entry.venue.id);
+        entries.dedup_by_key(|entry| (&entry.venue.id, is_bundle.then(|| entry.items[0].product.clone())));
         let Ok([entry]) = <[_; 1]>::try_from(entries) else {
             return Ok(None);
         };
@@ -80,7 +86,7 @@ impl<'a> Change<'a> {
 
     fn fields(&self) -> Fields {
         let mut fields = self.selection.fields(&self.offer);
-        fields.push(("venue".to_owned(), self.entry.venue.id.clone()));
+        fields.extend(place(self.purchase, &self.entry));
         fields
     }
 
@@ -113,7 +119,7 @@ impl<'a> Change<'a> {
         let form = Form::load(visit, &self.offer, &self.selection).await?;
         let link = |day: DayChoice| {
             let mut fields = self.selection.party_fields(&self.offer);
-            fields.push(("venue".to_owned(), self.entry.venue.id.clone()));
+            fields.extend(place(self.purchase, &self.entry));
             fields.extend(day.text().map(|day| ("day".to_owned(), day)));
             with_query(visit.path(), &fields)
         };
@@ -131,7 +137,8 @@ impl<'a> Change<'a> {
                 (month::table(language, &t!(language, "day"), &form.schedules[0], &link))
             }
             form #choice action=(visit.path()) {
-                (hidden(&[("venue", self.entry.venue.id.as_str()), ("day", &day), ("step", "check")]))
+                (hidden(&place(self.purchase, &self.entry)))
+                (hidden(&[("day", day.as_str()), ("step", "check")]))
                 @if self.may_change_people { (form.people()) }
                 (form.time(&times))
                 div.pay {
@@ -147,7 +154,8 @@ impl<'a> Change<'a> {
         Ok(frame.render(visit, &main))
     }
 
-    fn check_page(&self, visit: &Visit<'_>, difference: i64) -> Response {
+    fn check_page(&self, visit: &Visit<'_>, quote: &Quote) -> Response {
+        let difference = quote.difference.amount;
         let (language, offer) = (visit.language, &self.offer);
         let amount = language.money(difference.saturating_abs(), self.purchase.currency());
         let product = &offer.stops[0].product;
@@ -173,6 +181,12 @@ impl<'a> Change<'a> {
                     dt { (t!(language, "after")) } dd { strong { (new_when.unwrap_or_default()) br; (new_party) } }
                 }
                 p { (t!(language, "new-codes")) }
+                @if matches!(self.purchase.rules(language, &self.entry).refund, Some(Rule::Steps(_))) {
+                    p { (t!(language, "terms-after-change")) }
+                }
+                @if let Some(fee) = &quote.fee {
+                    p { (t!(language, "terms-in-change", amount = language.money(fee.amount, self.purchase.currency()))) }
+                }
             }
             form.pay method="post" action=(visit.path()) {
                 (hidden(&fields))
@@ -191,11 +205,22 @@ impl<'a> Change<'a> {
     }
 }
 
+/// The fields by which [`Change::of`] finds an entry.
+fn place(purchase: &Purchase, entry: &Entry<'_>) -> Fields {
+    let mut fields = vec![("venue".to_owned(), entry.venue.id.clone())];
+    if purchase.order.bundle.is_some() {
+        fields.push(("part".to_owned(), entry.items[0].product.clone()));
+    }
+    fields
+}
+
 /// The text for a refusal of an exchange, and the field that it is about.
 fn mistake(visit: &Visit<'_>, code: &str) -> Mistake {
     let (text, field) = match code {
         "nothing_to_rebook" => ("change-nothing", "time"),
         "sold_out" | "slot_closed" | "unknown_slot" | "not_on_sale" => ("change-sold-out", "time"),
+        "not_changeable" => ("terms-no-change", "time"),
+        "not_refundable" => ("terms-no-fewer", "people"),
         "invalid_claim" | "claim_required" => ("claim-wrong", "claim"),
         _ => ("change-refused", "time"),
     };
@@ -204,10 +229,10 @@ fn mistake(visit: &Visit<'_>, code: &str) -> Mistake {
 
 pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     let mut purchase = Purchase::load(visit).await?;
-    if purchase.order.refund_terms.is_none() {
+    purchase.retain_changeable();
+    if purchase.entries().is_empty() {
         return Ok(back_to_order(visit, None));
     }
-    purchase.retain_refundable();
     let Some(change) = Change::of(visit, &purchase).await? else {
         return Ok(choose_museum(visit, &purchase));
     };
@@ -226,7 +251,7 @@ pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     let mut request = change.request(keeps_people);
     request["dry_run"] = true.into();
     match command(visit, "rebook", &request).await {
-        Ok(Quote { difference }) => Ok(change.check_page(visit, difference.amount)),
+        Ok(quote) => Ok(change.check_page(visit, &quote)),
         Err(Failure::Refused(Refusal { code, .. })) => change.form(visit, &[mistake(visit, &code)]).await,
         Err(failure) => Err(failure),
     }
@@ -240,8 +265,8 @@ fn choose_museum(visit: &Visit<'_>, purchase: &Purchase) -> Response {
             ul.labels {
                 @for entry in purchase.entries() {
                     li {
-                        a href=(with_query(visit.path(), &[("venue", &entry.venue.id)])) {
-                            strong { (venue_name(visit, entry.venue)) } " " small { (entry.when(language)) }
+                        a href=(with_query(visit.path(), &place(purchase, &entry))) {
+                            strong { (venue_name(visit, entry.venue)) } " " small { (entry.product_heading(language)) br; (entry.when(language)) }
                         }
                     }
                 }

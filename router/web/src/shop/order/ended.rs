@@ -52,6 +52,7 @@ pub(super) fn cancelled(visit: &Visit<'_>, purchase: &Purchase) -> Response {
             h1 { (t!(language, "cancelled")) }
             @if !purchase.entries().is_empty() { p.lead { (t!(language, "cancelled-why")) } }
             (bill::refunds(language, purchase))
+            (super::terms::kept_fees(language, purchase))
         }
         section { (bill::headings(visit, purchase)) }
         (super::invoices::section(visit, purchase))

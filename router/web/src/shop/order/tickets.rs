@@ -83,22 +83,7 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, is_payment_unknown: b
         section.plans {
             h2 { (t!(language, "change-of-plan")) }
             (bill::refunds(language, purchase))
-            @match &order.refund_terms {
-                Some(terms) => {
-                    @let until = language.day_and_time(terms.until.0.local);
-                    @let amount = language.money(terms.amount.amount, purchase.currency());
-                    p {
-                        @if terms.lines.is_empty() { (t!(language, "terms-of-used-pass", until = until)) }
-                        @else if terms.amount.amount == 0 { (t!(language, "terms-of-change-free", until = until)) }
-                        @else { (t!(language, "terms-of-change", until = until, amount = amount)) }
-                    }
-                    p.row {
-                        a.button href={ (address) "/change" } { (t!(language, "change")) }
-                        @if !terms.lines.is_empty() { a.button href={ (address) "/cancel" } { (t!(language, "cancel")) } }
-                    }
-                }
-                None => p { (t!(language, "note-too-late")) },
-            }
+            (super::terms::choices(visit, purchase))
         }
     };
     let when = entries.first().map(|entry| entry.when(language)).unwrap_or_default();

@@ -171,6 +171,8 @@ impl Walk {
                 );
                 if booking.status == BookingStatus::Confirmed {
                     worth += booking.total();
+                } else if has_tickets {
+                    worth += booking.kept_fees();
                 }
             }
             let payments = self.orders.payments.range((id, 0)..=(id, u16::MAX));
