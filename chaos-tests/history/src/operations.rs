@@ -44,6 +44,7 @@ impl OpKind {
             | Operation::CancelVisits { .. }
             | Operation::Probe(_)
             | Operation::Relay(_)
+            | Operation::Answers(_)
             | Operation::Voucher(_)
             | Operation::Order(_) => OpKind::Other,
         }

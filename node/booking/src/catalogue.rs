@@ -44,7 +44,7 @@ pub use hours::{Opening, Schedule, Starts};
 pub use offer::{Channels, Offer, Release, ReleaseDay, Stock};
 pub use passes::{PassDefinition, PassEntries, PassStart};
 pub use pricing::{EVERY_DAY, PriceLimits, PriceRule, Pricing};
-pub use questions::{Form, Names, Question, QuestionKind};
+pub use questions::{Form, NAME_FIELD, Names, Question, QuestionKind};
 pub use seller::{Billing, Seller, TaxRounding, is_country};
 pub use storefront::{Artwork, Links, PATTERNS, Storefront, Theme};
 pub use terms::{TermStep, Terms};

@@ -3,6 +3,7 @@
 //! except the stored rows.
 
 use crate::admission::{Admit, Checkpoint, Scan};
+use crate::answers::AnswersCommand;
 use crate::catalogue::VenueDefinition;
 use crate::codec::wire::Wire;
 use crate::goods::GoodRequest;
@@ -379,6 +380,9 @@ pub enum Operation {
     /// Judge the scan of a pass, or record its first entry.
     #[wire(144, since = V4)]
     Pass(PassCommand),
+    /// Store, erase or rekey the names and answers of a booking.
+    #[wire(136, since = V4)]
+    Answers(Box<AnswersCommand>),
     /// Update or settle what buyers and the venue owe each other.
     #[wire(53, since = V4)]
     Owed(OwedCommand),
@@ -458,6 +462,7 @@ impl Operation {
             Self::Pass(command) => command.name(),
             Self::CancelVisits { .. } => "cancel_visits",
             Self::Probe(_) => "probe",
+            Self::Answers(command) => command.name(),
             Self::Order(command) => command.name(),
             Self::Relay(command) => command.name(),
             Self::Voucher(command) => command.name(),

@@ -18,6 +18,7 @@
 extern crate self as rotunda_booking;
 
 pub mod admission;
+pub mod answers;
 pub mod audit_log;
 pub mod calendar;
 pub mod calendar_entries;

@@ -124,6 +124,9 @@ pub enum Outcome {
     /// The task is not due, because another worker took it over, or nothing is left to do.
     #[wire(32)]
     NothingDue,
+    /// Names and answers were stored, erased or rekeyed.
+    #[wire(136)]
+    AnswersChanged,
     /// The result of a command about sinks, subscriptions or templates.
     #[wire(40)]
     Relay(Box<RelayOutcome>),
@@ -472,6 +475,10 @@ codes! {
     PartOfOrder = 33, "part_of_order";
     /// The venue gives tickets only to buyers who have paid.
     PaymentRequired = 34, "payment_required";
+    /// The tickets need names or answers that the booking does not have.
+    AnswersRequired = 136, "answers_required";
+    /// Only staff can change names and answers after the sale.
+    AnswersLocked = 137, "answers_locked";
     /// No such order, or the secret is wrong.
     UnknownOrder = 35, "unknown_order";
     /// The order's state does not allow this.

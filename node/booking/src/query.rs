@@ -4,6 +4,7 @@ mod event_kind;
 
 pub use self::event_kind::EventKind;
 use crate::admission::{FootfallView, TicketScans};
+use crate::answers::{AnswersQuery, FoundAnswers};
 use crate::audit_log::AuditLine;
 use crate::calendar_entries::CalendarEntry;
 use crate::catalogue::VenueDefinition;
@@ -135,6 +136,14 @@ pub enum Query {
         venue: VenueNo,
         /// What to read.
         query: PassQuery,
+    },
+    /// Names and answers. Needs cluster version 8.
+    #[wire(136)]
+    Answers {
+        /// The venue.
+        venue: VenueNo,
+        /// Which of them.
+        query: AnswersQuery,
     },
     /// What buyers and the venue owe each other. Needs cluster version 8.
     #[wire(35)]
@@ -312,6 +321,7 @@ impl Query {
             | Self::Bookings { venue, .. }
             | Self::Tasks { venue, .. }
             | Self::Contacts { venue, .. }
+            | Self::Answers { venue, .. }
             | Self::ContactsByReference { venue, .. }
             | Self::OrderNumber { venue, .. }
             | Self::Relay { venue, .. }
@@ -484,6 +494,9 @@ pub enum Answer {
     /// Passes.
     #[wire(144)]
     Pass(PassAnswer),
+    /// Names and answers.
+    #[wire(136)]
+    Answers(FoundAnswers),
     /// Owed amounts.
     #[wire(35)]
     Owed(OwedPage),

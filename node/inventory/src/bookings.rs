@@ -68,7 +68,7 @@ fn find_booking(
 }
 
 /// Refuses an operation on a booking that is not held.
-fn must_be_held(status: BookingStatus) -> Result<(), Refusal> {
+pub(crate) fn must_be_held(status: BookingStatus) -> Result<(), Refusal> {
     let (code, detail) = match status {
         BookingStatus::Held => return Ok(()),
         BookingStatus::Confirmed => (

@@ -159,6 +159,7 @@ fn dispatch(transaction: &mut Transaction<'_>, command: &Command) -> Result<Deci
             cancel_visits::cancel_visits(transaction, venue, visits, bookings)
         }
         Operation::Probe(probe) => probes::probe(transaction, *probe),
+        Operation::Answers(change) => crate::answers::apply(transaction, command, change),
         Operation::Order(order) => orders::apply(transaction, command, order),
         Operation::Voucher(command) => vouchers::apply(transaction, venue, command),
         Operation::Relay(command) => relay::apply(transaction, venue, command),

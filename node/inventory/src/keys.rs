@@ -117,6 +117,8 @@ pub(crate) enum Table {
     RecipientHistory = 0x5b,
     /// Number of changes of a buyer's contact, by order.
     ContactRevision = 0x5c,
+    /// Encrypted names and answers, by booking.
+    Answers = 0x88,
     /// What buyers and the venue owe each other, by kind and booking.
     Owed = 0x5d,
     /// How far the journal was entered into these.

@@ -23,6 +23,7 @@
 //! binaries with different versions of them.
 
 mod admission;
+mod answers;
 mod audit_log;
 mod bookings;
 mod catalogue;

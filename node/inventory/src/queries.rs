@@ -58,6 +58,7 @@ pub fn answer(rows: &dyn ReadRows, query: &Query) -> Result<Answer, RowsError> {
         Query::BookingRevision { booking } => bookings::booking_revision(rows, *booking)?,
         Query::CalendarEntries { booking } => bookings::calendar_entries(rows, *booking)?,
         Query::ContactRevision { order } => orders::contact_revision(rows, *order)?,
+        Query::Answers { venue, query } => crate::answers::answer(rows, *venue, *query)?,
         Query::Contact { order } => orders::contact(rows, *order)?,
         Query::Voucher { venue, query } => vouchers::answer(rows, *venue, query)?,
         Query::Relay { venue, query } => relay::answer(rows, *venue, query)?,

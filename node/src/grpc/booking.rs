@@ -171,6 +171,7 @@ impl BookingService {
             | Query::Bookings { .. }
             | Query::Tasks { .. }
             | Query::Contacts { .. }
+            | Query::Answers { .. }
             | Query::Documents { .. }
             | Query::Relay { .. }
             | Query::Voucher { .. }

@@ -8,6 +8,7 @@ use ring::error::Unspecified;
 use ring::rand::{SecureRandom as _, SystemRandom};
 use rotunda_booking::orders::Contact;
 
+use crate::answers::Answers;
 use crate::key_file::{self, KEY_BYTES, KeyFileError, OperatorKey};
 
 /// Associated data of encrypted contacts. It changes with the layout of the plain text.
@@ -16,6 +17,8 @@ const CONTACT_PURPOSE: &[u8] = b"rotunda contact 1";
 const SECRET_PURPOSE: &[u8] = b"rotunda secret 1";
 /// Associated data of the encrypted recipients of invoices.
 const RECIPIENT_PURPOSE: &[u8] = b"rotunda recipient 1";
+/// Associated data of encrypted names and answers.
+const ANSWERS_PURPOSE: &[u8] = b"rotunda answers 1";
 /// Associated data of encrypted order keys, followed by the number of the operator's key.
 const ORDER_KEY_PURPOSE: &[u8] = b"rotunda contact order key 1";
 /// The plain text is padded to a multiple of this length. One block is enough for most addresses, so the length of the
@@ -123,6 +126,22 @@ impl ContactKeys {
     #[must_use]
     pub fn open_recipient(&self, sealed: &Contact) -> Option<String> {
         self.open_text(RECIPIENT_PURPOSE, sealed)
+    }
+
+    /// Encrypts the names and answers of a booking. [`Self::rewrap`] works on the result, too.
+    ///
+    /// # Errors
+    /// If the operating system provides no random numbers.
+    pub fn seal_answers(&self, answers: &Answers) -> Result<Contact, NoRandomness> {
+        self.seal_text(ANSWERS_PURPOSE, &answers.encode())
+    }
+
+    /// Decrypts the result of [`Self::seal_answers`]. Empty if its key is not in the file any more, if it is damaged, or
+    /// if it is something else.
+    #[must_use]
+    pub fn open_answers(&self, sealed: &Contact) -> Answers {
+        let text = self.open_text(ANSWERS_PURPOSE, sealed);
+        text.and_then(|text| Answers::decode(&text)).unwrap_or_default()
     }
 
     /// Encrypts the order key again, with the newest key, so that the operator can delete the older one. `None` if

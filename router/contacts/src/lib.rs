@@ -9,12 +9,14 @@
 //! - the operator deletes a key from the key file. That erases all contacts that depend on it, in old logs and backups
 //!   too.
 //!
-//! The same keys encrypt the secrets that sign webhooks.
+//! The same keys encrypt the recipients of invoices, the names and [`answers`] of visitors, and the secrets that sign
+//! webhooks.
 //!
 //! [`ContactKeys`] encrypts and decrypts; routers and relays use it. [`key_file`] defines the file; the command
 //! `rotunda contacts new-key` adds keys to it. [`address`] validates and compares addresses.
 
 pub mod address;
+pub mod answers;
 pub mod key_file;
 mod keys;
 

@@ -22,6 +22,7 @@ use crate::problem::{Code, Problem};
 
 pub use rotunda_contacts::OpenedContact;
 pub use rotunda_contacts::address::{digest as address_digest, parse as parse_address};
+pub use rotunda_contacts::answers;
 
 /// Encrypts and decrypts contacts with the operator's keys.
 pub struct Contacts {

@@ -1,24 +1,26 @@
-//! Moves what a venue stores encrypted to the operator's newest contact key: contacts of orders, recipients of invoices
-//! and secrets of subscriptions. `rotunda contacts` calls this route. Buyers set and erase contacts in `rotunda-sales`.
+//! Moves what a venue stores encrypted to the operator's newest contact key: contacts of orders, recipients of invoices,
+//! names and answers, and secrets of subscriptions. `rotunda contacts` calls this route.
+//! Buyers set and erase contacts in `rotunda-sales`.
 
 use axum::response::Response;
 use futures::future::try_join_all;
 use http::StatusCode;
 use rotunda_booking::command::{Command, Operation};
-use rotunda_booking::orders::OrderCommand;
+use rotunda_booking::orders::{Contact, OrderCommand};
 use rotunda_booking::query::{Answer, MAX_CONTACTS, Query};
+use rotunda_contacts::ContactKeys;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store, unknown_venue};
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::{access, paging};
-use rotunda_protocol::version::ORDERS;
+use rotunda_protocol::version::{ORDERS, RULES_V4};
 use rotunda_sales::orders::apply;
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::relay::rekey::RekeyedSubscriptions;
-use crate::{invoices, relay};
+use crate::{answers, invoices, relay};
 
 /// Adds the route of this module.
 pub(crate) fn routes(routes: Routes) -> Routes {
@@ -45,9 +47,44 @@ pub(crate) struct RekeyedContacts {
     next_cursor: Option<String>,
 }
 
+impl RekeyedContacts {
+    /// Adds a page of another kind, whose cursors begin with `letter`.
+    fn add(&mut self, page: &Rekeyed, letter: char) {
+        self.moved += page.moved;
+        self.current += page.current;
+        self.unreadable += page.unreadable;
+        self.next_cursor = page.next.map(|seq| paging::encode_cursor(&format!("{letter}{seq}")));
+    }
+}
+
+/// The result of moving a page of recipients, or of names and answers, to the newest key.
+pub(crate) struct Rekeyed {
+    moved: usize,
+    current: usize,
+    unreadable: usize,
+    /// Where the next page begins.
+    next: Option<u64>,
+}
+
+impl Rekeyed {
+    pub(crate) fn new(page: &[(u64, Contact)], moved: usize, keys: &ContactKeys, next: Option<u64>) -> Self {
+        let current = page
+            .iter()
+            .filter(|(_, sealed)| sealed.key_number >= keys.newest_number())
+            .count();
+        Self {
+            moved,
+            current,
+            unreadable: page.len() - current - moved,
+            next,
+        }
+    }
+}
+
 /// Move a venue's contacts to the newest key.
 ///
-/// Handles up to 200 contacts, and then up to 50 recipients of invoices, which are counted as contacts.
+/// Handles up to 200 contacts, then up to 50 recipients of invoices, and then the names and answers of up to 64
+/// bookings. All are counted as contacts.
 /// The first page also moves the secrets of the subscriptions that the venue stores. After
 /// the last page, nothing of the venue needs an older key of the key file. The request can be repeated.
 #[utoipa::path(
@@ -58,10 +95,10 @@ pub(crate) struct RekeyedContacts {
 pub(crate) async fn rekey(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
     call.needs_for("Orders", ORDERS)?;
     let [cursor] = call.parameters(["cursor"])?;
-    // The recipients of invoices follow the contacts, and their cursors begin with a letter.
+    // The recipients of invoices and the answers follow the contacts, and their cursors begin with a letter.
     let start = paging::start_after(cursor.as_deref())?.unwrap_or_else(|| "0".to_owned());
-    let is_at_recipients = start.starts_with('r');
-    let after = start.trim_start_matches('r').parse::<u64>();
+    let (is_at_recipients, is_at_answers) = (start.starts_with('r'), start.starts_with('a'));
+    let after = start.trim_start_matches(['r', 'a']).parse::<u64>();
     let after = after.map_err(|_| invalid_parameter("cursor", "send `next_cursor` of the previous page unchanged"))?;
     let venue = call.venue(&slug, "{venue}")?;
     let keys = call.state.contacts.keys().ok_or_else(|| {
@@ -71,7 +108,11 @@ pub(crate) async fn rekey(call: Call, PathParams(slug): PathParams<String>) -> R
     })?;
     let query = Query::Contacts {
         venue: venue.number,
-        after: if is_at_recipients { u64::MAX } else { after },
+        after: if is_at_recipients || is_at_answers {
+            u64::MAX
+        } else {
+            after
+        },
     };
     let Answer::Contacts(contacts) = call.query(&query, venue.shard).await?.answer else {
         return Err(unknown_venue(&slug, "{venue}"));
@@ -106,13 +147,14 @@ pub(crate) async fn rekey(call: Call, PathParams(slug): PathParams<String>) -> R
         subscriptions,
         next_cursor: last.map(|(seq, _)| paging::encode_cursor(&seq.to_string())),
     };
-    if last.is_none() {
+    if last.is_none() && !is_at_answers {
         let after = if is_at_recipients { after } else { 0 };
         let recipients = invoices::recipient::rekey(&call, venue.number, &keys, after, instance).await?;
-        page.moved += recipients.moved;
-        page.current += recipients.current;
-        page.unreadable += recipients.unreadable;
-        page.next_cursor = recipients.next.map(|seq| paging::encode_cursor(&format!("r{seq}")));
+        page.add(&recipients, 'r');
+    }
+    if page.next_cursor.is_none() && call.needs(RULES_V4).is_ok() {
+        let after = if is_at_answers { after } else { 0 };
+        page.add(&answers::rekey(&call, &venue, &keys, after).await?, 'a');
     }
     Ok(no_store(json(StatusCode::OK, &page)))
 }

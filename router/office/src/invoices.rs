@@ -121,25 +121,8 @@ fn wrong_answer() -> Problem {
 /// Finds a booking by its id or, for staff, by its reference.
 async fn find_booking(call: &Call, text: &str, venue: Option<&str>) -> Result<BookingNo, Problem> {
     call.needs_for("Invoices", ORDERS)?;
-    let by_reference = match call.caller.role().is_staff() {
-        true => reference::find(call, text, venue).await?,
-        false => None,
-    };
-    let answered = match by_reference {
-        Some(answered) => answered,
-        None if venue.is_some() => {
-            let detail = "it is only for references; a booking id already identifies its venue";
-            return Err(invalid_parameter("venue", detail));
-        }
-        None => {
-            let (booking, venue) = call.booking(text)?;
-            call.query(&Query::Booking { booking }, venue.shard).await?
-        }
-    };
-    match answered.answer {
-        Answer::Booking(view) => Ok((view.id.venue, view.id.seq)),
-        _ => Err(Problem::new(Code::UnknownBooking, "No booking has this id.").issue("{booking}", "no such booking")),
-    }
+    let id = reference::find_id(call, text, venue).await?;
+    Ok((id.venue, id.seq))
 }
 
 /// The bookings of an order, at all its museums.
@@ -254,7 +237,7 @@ async fn turn(call: &Call, turns: &Arc<Semaphore>) -> Result<OwnedSemaphorePermi
 }
 
 /// A file to save. Its name keeps only characters that need no quoting in a header or a shell.
-fn attachment(name: &str, media_type: &'static str, bytes: Vec<u8>) -> Response {
+pub(crate) fn attachment(name: &str, media_type: &'static str, bytes: Vec<u8>) -> Response {
     let is_plain = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     let name: String = name.chars().filter(is_plain).collect();
     let mut response = Response::new(Body::from(bytes));
@@ -268,7 +251,7 @@ fn attachment(name: &str, media_type: &'static str, bytes: Vec<u8>) -> Response 
 }
 
 /// Appends a row of CSV (RFC 4180). A text that a spreadsheet would run as a formula gets an apostrophe in front.
-fn csv_row(file: &mut String, cells: &[&str]) {
+pub(crate) fn csv_row(file: &mut String, cells: &[&str]) {
     for (index, cell) in cells.iter().enumerate() {
         let is_number = || cell.bytes().skip(1).all(|byte| byte.is_ascii_digit() || byte == b'.');
         let is_formula = cell.starts_with(['=', '+', '@', '\t', '\r']) || (cell.starts_with('-') && !is_number());

@@ -5,6 +5,7 @@
 //! Each feature is one module with a function `routes`. A handler parses JSON into a command or a query for the cluster,
 //! sends it with [`rotunda_front::call::Call`], and renders the outcome as JSON. Only the program uses this crate.
 
+mod answers;
 mod audit;
 mod bookings;
 mod calendar;
@@ -30,6 +31,7 @@ use rotunda_webhooks::AllowedNetwork;
 /// Adds all routes of this crate. Subscriptions may point to public addresses, and to those in `webhook_allow`.
 #[must_use]
 pub fn routes(routes: Routes, webhook_allow: &[AllowedNetwork]) -> Routes {
+    let routes = answers::routes(routes);
     let routes = audit::routes(routes);
     let routes = bookings::routes(routes);
     let routes = calendar::routes(routes);

@@ -24,14 +24,14 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use self::csv_table::{CsvTable, Format};
+use self::csv_table::CsvTable;
 use self::footfall::{FootfallReport, footfall_report};
 use self::passes::{PassesReport, passes_report};
 use self::payments::{PaymentsReport, payments_report};
 use self::sales::{ChannelsReport, RevenueReport, channels_report, revenue_report};
 use self::takings::{SalesReport, daily_report, hourly_report};
 
-pub(crate) use self::csv_table::decimal;
+pub(crate) use self::csv_table::{Format, decimal};
 pub(crate) use self::takings::Sales;
 
 /// Adds the routes of this module.

@@ -5,6 +5,7 @@
 //! sends it with [`rotunda_front::call::Call`], and renders the outcome as JSON. The routes for staff are in
 //! `rotunda-office`, which uses the public items of this crate.
 
+pub mod answers;
 pub mod availability;
 pub mod bookings;
 pub mod catalogue;
@@ -21,6 +22,7 @@ use rotunda_front::routes::Routes;
 /// Adds all routes of this crate.
 #[must_use]
 pub fn routes(routes: Routes) -> Routes {
+    let routes = answers::routes(routes);
     let routes = availability::routes(routes);
     let routes = bookings::routes(routes);
     let routes = catalogue::routes(routes);

@@ -44,6 +44,7 @@ use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::ORDERS;
 use utoipa_axum::routes;
 
+pub(crate) use self::counter::must_be_of_own_network;
 use self::view::{Order, SoldLeg};
 use crate::bookings::{EmptyBody, reference};
 

@@ -259,8 +259,8 @@ pub(crate) enum TicketStatusName {
     NoShow,
 }
 
-/// The status of a ticket as [`crate::bookings::json`] writes it.
-pub(crate) const fn ticket_label(status: TicketStatus) -> &'static str {
+/// The status of a ticket as responses write it.
+pub const fn ticket_label(status: TicketStatus) -> &'static str {
     match status {
         TicketStatus::Valid => "valid",
         TicketStatus::Void => "void",

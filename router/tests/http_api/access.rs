@@ -160,6 +160,7 @@ fn body(method: &Method, path: &str, sold: &Sold) -> String {
     match (method.as_str(), path) {
         ("POST", LOOKUPS) => format!(r#"{{"reference":"{}","email":"{EMAIL}"}}"#, sold.reference),
         ("PUT", "/v1/orders/{order}/contact") => format!(r#"{{"email":"{EMAIL}"}}"#),
+        ("PUT", _) if path.ends_with("/answers") => r#"{"forms":{}}"#.to_owned(),
         ("PUT", _) if path.ends_with("/recipient") => r#"{"name":"Acme","address":"Rua do Ouro 12"}"#.to_owned(),
         ("POST", "/v1/admin/venues/{venue}/sign-in-links") => r#"{"name":"South door"}"#.to_owned(),
         ("POST", "/v1/gift-card-lookups" | "/v1/orders/{order}/gift-cards" | "/v1/orders/{order}/promo-code") => {
@@ -543,6 +544,7 @@ async fn matrix_grants_and_denies_as_specified() {
         assert!(rule.may(Role::Manager) && rule.may(Role::Operator), "{}", rule.name);
     }
     for wanted in [
+        "GET /v1/venues/{venue}/visitors",
         "GET /v1/venues/{venue}/owed",
         "POST /v1/venues/{venue}/owed/{booking}/settle",
         "POST /v1/venues/{venue}/drawers/{drawer}/take-out",

@@ -178,6 +178,15 @@ impl FakeCluster {
         self.shard.lock().inventory.state_hash()
     }
 
+    /// Whether the value of any row contains these bytes.
+    pub(crate) fn has_stored(&self, bytes: &[u8]) -> bool {
+        let shard = self.shard.lock();
+        shard
+            .rows
+            .iter()
+            .any(|(_, value)| value.windows(bytes.len()).any(|part| part == bytes))
+    }
+
     /// The number of stored rows.
     pub(crate) fn row_count(&self) -> usize {
         self.shard.lock().rows.iter().count()

@@ -6,6 +6,7 @@
 mod abusive_clients;
 mod access;
 mod admin_port;
+mod answers;
 mod availability;
 mod availability_stream;
 mod browsers;
@@ -94,6 +95,7 @@ scripts! {
     cluster_errors_say_what_to_do
     counter_takes_cash
     counter_settles_what_is_owed
+    visitors_give_names_and_answers
     remaining_routes
     staff_correct_mistakes
     gates_scan_tickets

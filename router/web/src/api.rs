@@ -53,6 +53,11 @@ struct Issue {
 }
 
 impl Refusal {
+    /// Whether the field with this JSON pointer is wrong.
+    pub(crate) fn names(&self, pointer: &str) -> bool {
+        self.errors.iter().any(|issue| issue.pointer == pointer)
+    }
+
     /// The JSON pointer of the first wrong field; empty if there is none.
     pub(crate) fn pointer(&self) -> &str {
         self.errors.first().map_or("", |issue| &issue.pointer)

@@ -146,6 +146,8 @@ pub(crate) struct Product {
     pub(crate) language: Option<String>,
     pub(crate) kind: String,
     pub(crate) on_sale: Option<Parsed<Timestamp>>,
+    names: Option<serde::de::IgnoredAny>,
+    questions: Vec<serde::de::IgnoredAny>,
     pub(crate) book_ahead_days: i32,
     pub(crate) dates: Vec<String>,
     pub(crate) min_units_per_booking: u32,
@@ -158,6 +160,11 @@ pub(crate) struct Product {
 }
 
 impl Product {
+    /// Whether the product asks for names or answers. An order has the resulting forms.
+    pub(crate) fn has_form(&self) -> bool {
+        self.names.is_some() || !self.questions.is_empty()
+    }
+
     pub(crate) fn has_price_rules(&self) -> bool {
         !self.price_rules.is_empty()
     }

@@ -101,6 +101,7 @@ fn describe_step(shard: u64, step: &Step) -> String {
         Operation::AddTicketKey { .. } | Operation::RetireTicketKey { .. } => "change ticket keys",
         Operation::OpenDrawer { .. } | Operation::CloseDrawer { .. } | Operation::MoveCash { .. } => "cash drawer",
         Operation::Pass(_) => "pass",
+        Operation::Answers(command) => command.name(),
         Operation::Owed(command) => command.name(),
         Operation::CancelVisits { .. } => "cancel visits",
         Operation::Probe(_) => "probe",

@@ -8,6 +8,7 @@ use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::{Outcome, RefusalCode};
 use rotunda_booking::reference::Reference;
 
+use crate::answers::about_answers;
 use crate::bookings::RecordId;
 use crate::keys::Key;
 use crate::machine::Transaction;
@@ -49,6 +50,7 @@ pub(crate) fn append_outcome(
                 | Operation::RetireTicketKey { .. }
                 | Operation::CancelVisits { .. }
                 | Operation::Relay(_)
+                | Operation::Answers(_)
         )
         || matches!(&command.operation, Operation::Order(order) if is_about_order(order));
     if !is_recorded {
@@ -135,6 +137,7 @@ fn about(slug: &str, command: &Command, outcome: &Outcome) -> String {
         Operation::Expire { .. } | Operation::Probe(_) => String::new(),
         Operation::Order(order) => about_order(slug, order, outcome),
         Operation::Pass(pass) => about_pass(pass),
+        Operation::Answers(change) => about_answers(slug, change),
         Operation::Voucher(voucher) => about_voucher(voucher, outcome),
         Operation::Relay(relay) => about_relay(command.venue, relay, outcome),
         Operation::Admit(admit) | Operation::LetIn(admit) | Operation::Waive { admit, .. } => ticket(&admit.ticket),

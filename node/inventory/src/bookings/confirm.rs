@@ -10,6 +10,7 @@ use super::line_visit::{is_dropped, slot_of};
 use super::rows::{Booking, Cash, RecordId};
 use super::settle::OtherParts;
 use super::{find_booking, must_be_held, store_booking};
+use crate::answers::must_be_answered;
 use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::mutant::mutant;
@@ -40,6 +41,9 @@ pub(crate) fn confirm(
     {
         let detail = "the venue gives tickets only to buyers who have paid; place an order and pay it";
         return Err(Refusal::new(RefusalCode::PaymentRequired, detail).into());
+    }
+    if !command.is_by_staff() {
+        must_be_answered(transaction, id, &booking)?;
     }
     let money = match payment {
         None => {
@@ -92,6 +96,7 @@ pub(crate) fn sell_on_account(
     must_be_held(booking.status)?;
     must_take_place(transaction, venue, &booking)?;
     if !by_staff {
+        must_be_answered(transaction, id, &booking)?;
         goods::must_have_no_gift_card(&booking)?;
     }
     sell(

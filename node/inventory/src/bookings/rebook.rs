@@ -152,6 +152,9 @@ impl<'a> NewPlaces<'a> {
         let kept_prices = KeptPrices::of(catalogue, booking, &present, transaction.rules);
         let lines = kept_prices.apply(present)?;
         must_differ(booking, &lines)?;
+        if !by.is_staff() {
+            crate::answers::must_need_no_further_answers(catalogue, booking, &lines)?;
+        }
         Ok(Self {
             selection,
             fees: NewFees::of(catalogue, booking, &lines)?,

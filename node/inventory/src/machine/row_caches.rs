@@ -15,6 +15,7 @@ use super::cache::Cache;
 use super::hash::StateHash;
 use super::transaction::Transaction;
 use crate::admission::{DeviceScan, Footfall, FootfallId, ProductFootfall, ScanHistory, VoidTickets};
+use crate::answers::AnswersRow;
 use crate::bookings::{OldestMoved, OtherParts};
 use crate::drawers::Drawer;
 use crate::invoices::{BookingDocuments, DocumentCounters, RecipientHistory, RecipientRow, TaxBalances};
@@ -63,6 +64,7 @@ pub(crate) struct RowCaches {
     orders: Cache<OrderRecord>,
     contacts: Cache<ContactRow>,
     contact_revisions: Cache<ContactRevision>,
+    answers: Cache<AnswersRow>,
     document_counters: Cache<DocumentCounters>,
     booking_documents: Cache<BookingDocuments>,
     recipients: Cache<RecipientRow>,
@@ -134,6 +136,7 @@ cached_rows! {
     OrderRecord orders KEPT;
     ContactRow contacts KEPT;
     ContactRevision contact_revisions KEPT;
+    AnswersRow answers KEPT_MEDIUM;
     DocumentCounters document_counters KEPT;
     BookingDocuments booking_documents KEPT;
     RecipientRow recipients KEPT;

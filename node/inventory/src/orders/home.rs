@@ -28,6 +28,7 @@ use self::preconditions::must_be_possible;
 use super::rows::ContactRow;
 use super::tasks::reschedule;
 use super::{extend, legs};
+use crate::answers::must_be_answered;
 use crate::bookings::{RecordId, views};
 use crate::machine::{CommandError, Transaction};
 use crate::owed;
@@ -152,6 +153,12 @@ pub(crate) fn report(
     change.pass_time();
     let by_staff = by.is_staff();
     must_be_possible(&change.record, report, by_staff && change.is_v4())?;
+    let buys = matches!(report, Report::PaymentRequested(_) | Report::ConfirmedFree);
+    if buys && !by_staff && change.record.state.status == OrderStatus::Open {
+        // The router has checked the other legs, whose rows may be in other shards.
+        let booking = legs::booking_of(change.transaction, id)?;
+        must_be_answered(change.transaction, id, &booking)?;
+    }
     if let Report::Extended { legs_until } = report {
         change.extend(*legs_until)?;
     }

@@ -317,6 +317,13 @@ codes! {
     UnknownDocument "unknown_document" 404 ClientError false "No such invoice or credit note"
         "The order, booking or venue has no document with this number."
         "The same path without the number lists the documents.";
+    AnswersRequired "answers_required" 409 Conflict false "Names or answers are missing"
+        "A product requires names or answers that the booking or order does not have."
+        "Send them with `PUT .../answers`, and repeat the request with a new key. Instead of an exchange that needs further \
+         answers, make a further booking.";
+    AnswersLocked "answers_locked" 409 Conflict false "Names and answers can no longer be changed"
+        "The tickets are sold, and a buyer cannot pass them on to other people."
+        "Ask the venue: its staff can correct names and answers.";
     RecipientLocked "recipient_locked" 409 Conflict false "The recipient can no longer be changed"
         "The buyer has set the recipient of the invoices three times since the sale, or 20 times before it."
         "Ask the venue: its staff can change it.";
@@ -413,7 +420,7 @@ codes! {
         "Nothing was changed. Wait for the number of seconds in `Retry-After`, then retry with the same \
          Idempotency-Key.";
     ContactsUnavailable "contacts_unavailable" 503 Error false "No e-mail addresses now"
-        "The router has no valid key to encrypt e-mail addresses and webhook secrets with, and never stores them unencrypted."
+        "The router has no valid key to encrypt e-mail addresses, names, answers and webhook secrets with, and never stores them unencrypted."
         "Nothing was changed. An order can be sent without `contact`. The operator finds the reason in the router's log \
          and in `rotunda config check`.";
     ImportInterrupted "import_interrupted" 503 Error true "The import broke off"
@@ -469,6 +476,8 @@ impl Code {
             RefusalCode::NotChangeable => Self::NotChangeable,
             RefusalCode::NothingToRebook => Self::NothingToRebook,
             RefusalCode::PartOfOrder => Self::PartOfOrder,
+            RefusalCode::AnswersRequired => Self::AnswersRequired,
+            RefusalCode::AnswersLocked => Self::AnswersLocked,
             RefusalCode::PaymentRequired => Self::PaymentRequired,
             RefusalCode::UnknownOrder => Self::UnknownOrder,
             RefusalCode::OrderState => Self::OrderState,

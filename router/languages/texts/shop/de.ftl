@@ -256,6 +256,22 @@ minutes-left =
        *[other] Noch { $minutes } Minuten.
     }
 with-tax = inkl. { $tax } Steuern
+answers = Angaben zum Besuch
+names-are-final = Schreiben Sie jeden Namen so, wie er im Ausweis steht. Nach dem Kauf kann ihn nur das Museum korrigieren.
+answers-of-buyer = Ihre Angaben
+answers-of-visitor = Person { $number }
+full-name = Vor- und Nachname
+full-name-wrong = Geben Sie den Namen mit höchstens 100 Zeichen ein.
+answer-optional = (freiwillig)
+answer-choose = Bitte wählen
+answer-yes = Ja
+answer-no = Nein
+answer-missing = Bitte beantworten Sie diese Frage.
+answer-wrong = Schreiben Sie einfachen Text mit höchstens 300 Zeichen.
+answers-too-long = Namen und Antworten sind zusammen zu lang. Kürzen Sie sie, oder teilen Sie die Gruppe auf mehrere Buchungen auf.
+answers-unavailable = Dieser Shop kann Namen und Antworten zurzeit nicht speichern. Sie haben nichts bezahlt. Bitte wenden Sie sich an das Museum.
+note-answers-required = Das Museum braucht noch einige Angaben. Bitte tragen Sie sie unten ein.
+change-needs-answers = Für diese Änderung fehlen Namen oder Antworten. Buchen Sie weitere Personen getrennt, oder wenden Sie sich an das Museum.
 email = E-Mail-Adresse
 email-why = Damit und mit Ihrer Buchungsnummer finden Sie Ihre Tickets wieder.
 email-why-mailed = An diese Adresse senden wir Ihre Tickets.

@@ -248,6 +248,22 @@ minutes-left =
        *[other] { $minutes } minutes left.
     }
 with-tax = with { $tax } tax
+answers = About your visit
+names-are-final = Write each name as it is in the identity document. After the purchase, only the museum can correct it.
+answers-of-buyer = Your details
+answers-of-visitor = Visitor { $number }
+full-name = Full name
+full-name-wrong = Enter the name, in at most 100 characters.
+answer-optional = (optional)
+answer-choose = Please choose
+answer-yes = Yes
+answer-no = No
+answer-missing = Please answer this question.
+answer-wrong = Write plain text of at most 300 characters.
+answers-too-long = The names and answers are too long together. Shorten them, or split the group into several bookings.
+answers-unavailable = This shop cannot store names and answers at the moment. You have paid nothing. Please contact the museum.
+note-answers-required = The museum needs some more details. Please fill them in below.
+change-needs-answers = This change needs further names or answers. Book further people separately, or ask the museum.
 email = E-mail address
 email-why = With it and your booking number you can find your tickets again.
 email-why-mailed = We send your tickets to this address.

@@ -260,6 +260,22 @@ minutes-left =
        *[other] Quedan { $minutes } minutos.
     }
 with-tax = incluye { $tax } de impuestos
+answers = Datos de la visita
+names-are-final = Escriba cada nombre tal como figura en el documento de identidad. Tras la compra, solo el museo puede corregirlo.
+answers-of-buyer = Sus datos
+answers-of-visitor = Visitante { $number }
+full-name = Nombre y apellidos
+full-name-wrong = Introduzca el nombre, con 100 caracteres como máximo.
+answer-optional = (opcional)
+answer-choose = Elija una opción
+answer-yes = Sí
+answer-no = No
+answer-missing = Responda a esta pregunta.
+answer-wrong = Escriba un texto sencillo de 300 caracteres como máximo.
+answers-too-long = Los nombres y las respuestas son demasiado largos en conjunto. Acórtelos o divida el grupo en varias reservas.
+answers-unavailable = Esta tienda no puede guardar nombres ni respuestas en este momento. No ha pagado nada. Póngase en contacto con el museo.
+note-answers-required = El museo necesita algunos datos más. Complételos a continuación.
+change-needs-answers = Este cambio requiere más nombres o respuestas. Reserve por separado para más personas o consulte al museo.
 email = Correo electrónico
 email-why = Con él y su número de reserva podrá recuperar sus entradas.
 email-why-mailed = Enviaremos sus entradas a esta dirección.

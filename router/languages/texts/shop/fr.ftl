@@ -256,6 +256,22 @@ minutes-left =
        *[other] Il reste { $minutes } minutes.
     }
 with-tax = dont { $tax } de taxes
+answers = Informations sur la visite
+names-are-final = Écrivez chaque nom tel qu’il figure sur la pièce d’identité. Après l’achat, seul le musée peut le corriger.
+answers-of-buyer = Vos informations
+answers-of-visitor = Personne { $number }
+full-name = Prénom et nom
+full-name-wrong = Saisissez le nom, en 100 caractères au plus.
+answer-optional = (facultatif)
+answer-choose = Veuillez choisir
+answer-yes = Oui
+answer-no = Non
+answer-missing = Veuillez répondre à cette question.
+answer-wrong = Écrivez un texte simple de 300 caractères au plus.
+answers-too-long = L’ensemble des noms et des réponses est trop long. Raccourcissez-les ou répartissez le groupe sur plusieurs réservations.
+answers-unavailable = Cette boutique ne peut pas enregistrer les noms et les réponses pour le moment. Vous n’avez rien payé. Veuillez contacter le musée.
+note-answers-required = Le musée a besoin de quelques informations de plus. Veuillez les saisir ci-dessous.
+change-needs-answers = Cette modification demande d’autres noms ou réponses. Réservez séparément pour les personnes supplémentaires ou contactez le musée.
 email = Adresse e-mail
 email-why = Avec votre numéro de réservation, elle vous permet de retrouver vos billets.
 email-why-mailed = Nous envoyons vos billets à cette adresse.

@@ -260,6 +260,22 @@ minutes-left =
        *[other] Faltam { $minutes } minutos.
     }
 with-tax = inclui { $tax } de impostos
+answers = Dados da visita
+names-are-final = Escreva cada nome tal como consta no documento de identificação. Após a compra, só o museu o pode corrigir.
+answers-of-buyer = Os seus dados
+answers-of-visitor = Visitante { $number }
+full-name = Nome completo
+full-name-wrong = Introduza o nome, com 100 caracteres no máximo.
+answer-optional = (opcional)
+answer-choose = Escolha uma opção
+answer-yes = Sim
+answer-no = Não
+answer-missing = Responda a esta pergunta.
+answer-wrong = Escreva um texto simples com 300 caracteres no máximo.
+answers-too-long = Os nomes e as respostas são demasiado longos no total. Encurte-os ou divida o grupo por várias reservas.
+answers-unavailable = De momento, esta loja não consegue guardar nomes e respostas. Não pagou nada. Contacte o museu.
+note-answers-required = O museu precisa de mais alguns dados. Preencha-os abaixo.
+change-needs-answers = Esta alteração exige mais nomes ou respostas. Reserve em separado para mais pessoas ou contacte o museu.
 email = Endereço de e-mail
 email-why = Com ele e o número de reserva, pode recuperar os seus bilhetes.
 email-why-mailed = Enviamos os seus bilhetes para este endereço.

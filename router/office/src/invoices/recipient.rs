@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{BookingNo, ask, find_booking, wrong_answer};
+use crate::contacts::Rekeyed;
 
 /// Maximum number of lines of an address: what fits into the window of an envelope below the name.
 const MAX_ADDRESS_LINES: usize = 6;
@@ -318,15 +319,6 @@ routes! {
     erase_of_booking
 }
 
-/// The result of moving a page of recipients to the newest key.
-pub(crate) struct Rekeyed {
-    pub(crate) moved: usize,
-    pub(crate) current: usize,
-    pub(crate) unreadable: usize,
-    /// Where the next page begins.
-    pub(crate) next: Option<u64>,
-}
-
 /// Moves a page of a venue's recipients to the operator's newest key. The route that moves its contacts calls this.
 pub(crate) async fn rekey(
     call: &Call,
@@ -345,15 +337,5 @@ pub(crate) async fn rekey(
     });
     let moves: Vec<Command> = moves.collect();
     try_join_all(moves.iter().map(|command| call.apply_authorized(command, instance))).await?;
-    let newest = keys.newest_number();
-    let current = recipients
-        .iter()
-        .filter(|(_, sealed)| sealed.key_number >= newest)
-        .count();
-    Ok(Rekeyed {
-        moved: moves.len(),
-        current,
-        unreadable: recipients.len() - current - moves.len(),
-        next,
-    })
+    Ok(Rekeyed::new(&recipients, moves.len(), keys, next))
 }

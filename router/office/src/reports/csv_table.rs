@@ -15,7 +15,7 @@ use rotunda_sales::views::AsOf;
 
 /// The format of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Format {
+pub(crate) enum Format {
     Json,
     Csv,
 }
@@ -23,7 +23,7 @@ pub(super) enum Format {
 impl Format {
     /// The format that the parameter names. Without the parameter: CSV if the `Accept` header prefers it to JSON, or
     /// gives both the same weight and lists CSV first; otherwise JSON.
-    pub(super) fn of(parameter_text: Option<&str>, headers: &HeaderMap) -> Result<Self, Problem> {
+    pub(crate) fn of(parameter_text: Option<&str>, headers: &HeaderMap) -> Result<Self, Problem> {
         match parameter_text {
             Some("json") => return Ok(Self::Json),
             Some("csv") => return Ok(Self::Csv),

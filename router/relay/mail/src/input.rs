@@ -2,6 +2,7 @@
 
 use rotunda_booking::calendar_entries::CalendarEntry;
 use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::ids::TicketId;
 use rotunda_booking::orders::OrderView;
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::relay::{FeedEvent, MailTemplate};
@@ -17,6 +18,8 @@ pub struct Leg<'a> {
     pub booking: Option<&'a BookingView>,
     /// `payloads` of the same answer; empty without a booking.
     pub payloads: &'a [Option<Vec<u8>>],
+    /// The name on each ticket that has one.
+    pub names: &'a [(TicketId, String)],
     /// `Answer::CalendarEntries`. May be empty if the booking was never exchanged, and is before cluster version 8.
     pub entries: &'a [CalendarEntry],
 }

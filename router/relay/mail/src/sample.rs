@@ -48,6 +48,8 @@ pub struct SampleLeg {
     pub booking: BookingView,
     /// For each ticket, random bytes instead of a signed payload.
     pub payloads: Vec<Option<Vec<u8>>>,
+    /// The names on tickets. Empty unless a test sets them.
+    pub names: Vec<(TicketId, String)>,
     /// Empty unless a test sets them.
     pub entries: Vec<CalendarEntry>,
 }
@@ -330,11 +332,13 @@ impl Sample {
                  venue,
                  booking,
                  payloads,
+                 names,
                  entries,
              }| Leg {
                 venue,
                 booking: Some(booking),
                 payloads,
+                names,
                 entries,
             },
         )
@@ -441,6 +445,7 @@ fn sold_leg(venue: &VenueDefinition, leg: u32, people: u32, now: Timestamp) -> S
         venue: venue.clone(),
         booking,
         payloads,
+        names: Vec::new(),
         entries: Vec::new(),
     }
 }

@@ -114,6 +114,8 @@ pub(crate) struct VisitVariables {
 pub(crate) struct Ticket {
     id: String,
     id_in_groups: String,
+    /// The name on the ticket; empty if it has none.
+    holder: String,
     unit: String,
     number: String,
     used: String,
@@ -262,12 +264,14 @@ fn tickets(writer: &Writer<'_>, visit: &Visit<'_>, earlier: usize, message_id: &
     let shown = (1_usize..).zip(&visit.tickets).take(MAX_TICKETS - earlier);
     let tickets = shown.map(|(number, (ticket, payload))| {
         let id = ticket.id.to_string();
+        let holder = visit.names.iter().find(|(named, _)| *named == ticket.id);
         let groups: Vec<_> = id.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
         let is_used = matches!(ticket.status, TicketStatus::Inside | TicketStatus::Used);
         let image = payload.map(|_| format!("cid:ticket-{}.{message_id}", earlier + number));
         Ticket {
             id_in_groups: groups.join(" "),
             id,
+            holder: holder.map(|(_, name)| name.clone()).unwrap_or_default(),
             unit: writer.unit(visit, &ticket.unit),
             number: t!(language, "number-of", number = number, count = count).into_owned(),
             used: if is_used {

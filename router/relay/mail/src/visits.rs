@@ -4,7 +4,7 @@ use jiff::Zoned;
 use jiff::civil::DateTime;
 use jiff::tz::{Offset, TimeZone};
 use rotunda_booking::catalogue::{ProductDefinition, ProductKind, VenueDefinition};
-use rotunda_booking::ids::SlotRef;
+use rotunda_booking::ids::{SlotRef, TicketId};
 use rotunda_booking::outcome::{BookingStatus, BookingView, LineView, TicketStatus, TicketView};
 use rotunda_booking::time::Timestamp;
 
@@ -21,6 +21,8 @@ pub(crate) struct Visit<'a> {
     pub(crate) lines: Vec<&'a LineView>,
     /// The tickets of the slot that are not void, with their signed payloads.
     pub(crate) tickets: Vec<(&'a TicketView, Option<&'a [u8]>)>,
+    /// The names on the leg's tickets.
+    pub(crate) names: &'a [(TicketId, String)],
 }
 
 /// Whether a line was cancelled, alone or with the rest of its booking.
@@ -46,6 +48,7 @@ pub(crate) fn select<'a>(
         venue,
         booking: Some(booking),
         payloads,
+        names,
         ..
     }) = legs.get(leg)
     else {
@@ -56,7 +59,10 @@ pub(crate) fn select<'a>(
         let known = visits.iter().position(|visit| *visit.slot == line.slot);
         let index = known.unwrap_or(visits.len());
         if known.is_none() {
-            visits.push(Visit::new(leg, venue, &line.slot));
+            visits.push(Visit {
+                names,
+                ..Visit::new(leg, venue, &line.slot)
+            });
         }
         if is_selected(booking, number, line) {
             visits[index].lines.push(line);
@@ -84,6 +90,7 @@ impl<'a> Visit<'a> {
             slot,
             lines: Vec::new(),
             tickets: Vec::new(),
+            names: &[],
         }
     }
 

@@ -22,8 +22,10 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, try_join_all};
 use lettre::Message;
+use rotunda_booking::answers::{AnswersQuery, FoundAnswers};
 use rotunda_booking::calendar_entries::CalendarEntry;
 use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::ids::TicketId;
 use rotunda_booking::orders::{Contact, LegRecord, OrderView};
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::query::{Answer, EventKind, Query};
@@ -185,7 +187,10 @@ impl MailSink {
             }
             _ => Vec::new(),
         };
-        let legs = legs.iter().map(|leg| Leg {
+        let names: Vec<_> = legs.iter().map(|leg| self.names(leg)).collect();
+        let names = try_join_all(names).await?;
+        let legs = legs.iter().zip(&names).map(|(leg, names)| Leg {
+            names,
             venue: &leg.venue,
             booking: leg.booking.as_ref(),
             payloads: &leg.payloads,
@@ -255,6 +260,26 @@ impl MailSink {
             payloads,
             entries,
         })
+    }
+
+    /// The names on a leg's tickets. They are read only if a product asks for names.
+    async fn names(&self, leg: &StoredLeg) -> Result<Vec<(TicketId, String)>, Failure> {
+        let is_named =
+            |booking: &&BookingView| booking.lines.iter().any(|line| leg.venue.has_names(&line.slot.product));
+        let Some(booking) = leg.booking.as_ref().filter(is_named) else {
+            return Ok(Vec::new());
+        };
+        let (venue, query) = (booking.id.venue, AnswersQuery::Booking(booking.id));
+        let answer = self.cluster.read(Query::Answers { venue, query }).await;
+        if let Answer::Answers(FoundAnswers::Booking(view)) = answer.map_err(unanswered)?
+            && let Some(sealed) = &view.sealed
+        {
+            return Ok(self
+                .keys_for(sealed)?
+                .open_answers(sealed)
+                .on_tickets(&view, &leg.venue));
+        }
+        Ok(Vec::new())
     }
 
     /// The ends of the gift cards that a booking has sold. They come from the cards, because staff can change them.

@@ -3,6 +3,7 @@
 //! simply not a booking id.
 
 use futures::future::try_join_all;
+use rotunda_booking::ids::BookingId;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::reference::{ParsedReference, ReferenceError};
 use rotunda_front::backend::Answered;
@@ -69,6 +70,29 @@ pub async fn find(call: &Call, text: &str, venue: Option<&str>) -> Result<Option
         (None, _) => Err(unknown_booking(
             "No booking at the token's venues has this reference.".to_owned(),
         )),
+    }
+}
+
+/// Finds a booking that the caller may see, by its id or, for staff, by its reference.
+pub async fn find_id(call: &Call, text: &str, venue: Option<&str>) -> Result<BookingId, Problem> {
+    let by_reference = match call.caller.role().is_staff() {
+        true => find(call, text, venue).await?,
+        false => None,
+    };
+    let answered = match by_reference {
+        Some(answered) => answered,
+        None if venue.is_some() => {
+            let detail = "it is only for references; a booking id already identifies its venue";
+            return Err(invalid_parameter("venue", detail));
+        }
+        None => {
+            let (booking, venue) = call.booking(text)?;
+            call.query(&Query::Booking { booking }, venue.shard).await?
+        }
+    };
+    match answered.answer {
+        Answer::Booking(view) => Ok(view.id),
+        _ => Err(unknown_booking("No booking has this id.".to_owned())),
     }
 }
 

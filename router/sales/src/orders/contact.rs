@@ -76,7 +76,7 @@ async fn read(call: &Call, order: OrderId) -> Result<(Option<Contact>, Option<u6
 
 /// Erase the buyer's contact.
 ///
-/// This also erases the recipient of the invoices.
+/// This also erases the recipient of the invoices, and the names and answers at all museums.
 /// The order and its tickets stay valid. Logs and backups keep the encrypted address until they are deleted. An order
 /// without a contact is returned unchanged.
 #[utoipa::path(
@@ -98,5 +98,6 @@ pub(crate) async fn erase(call: Call, PathParams(order): PathParams<String>) -> 
         operation: Operation::Order(Box::new(OrderCommand::EraseContact { order: seq })),
     };
     let erased = apply(&call, &command, "/v1/orders/{order}/contact").await?;
+    crate::answers::erase_with_contact(&call, &erased).await?;
     respond(&call, StatusCode::OK, &erased).await
 }

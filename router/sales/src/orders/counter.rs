@@ -81,7 +81,7 @@ fn was_last_paid_by(order: &OrderView, payment: &command::Payment) -> bool {
 
 /// Refuses staff who would change the places of a museum in another network. Within its network, the first museum looks
 /// after the whole order.
-pub(super) fn must_be_of_own_network(call: &Call, order: &OrderView, leg: u16) -> Result<(), Problem> {
+pub(crate) fn must_be_of_own_network(call: &Call, order: &OrderView, leg: u16) -> Result<(), Problem> {
     if !call.caller.role().is_staff() || is_in_network_of_home(call, order, leg)? {
         return Ok(());
     }

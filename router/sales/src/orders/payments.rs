@@ -6,7 +6,7 @@ use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::Command;
 use rotunda_booking::money::Payable;
-use rotunda_booking::orders::{NewPayment, OrderId, OrderStatus, PaymentState, Report};
+use rotunda_booking::orders::{NewPayment, OrderStatus, OrderView, PaymentState, Report};
 use rotunda_booking::outcome::Outcome;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, json, no_store, unavailable};
@@ -14,7 +14,7 @@ use rotunda_front::idempotency::{Fingerprint, Key};
 use rotunda_front::limits::rate_limit::spend_on_payment;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_payments::WebhookError;
-use rotunda_payments::binding::{self, Binding};
+use rotunda_payments::binding;
 use rotunda_payments::return_code::{self, PLACEHOLDER};
 use rotunda_payments::worker::{Reads, WebhookProblem};
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,8 @@ use utoipa::ToSchema;
 use super::counter::pay_at_counter;
 use super::debits::{enter_gift_card, finish_debits, remove_blocked_cards};
 use super::view::Order;
-use super::{apply, cluster_problem, find, find_id, now, read, read_bookings, report, respond, respond_later};
+use super::{apply, cluster_problem, find, now, read, read_bookings, report, respond, respond_later};
+use crate::answers::must_be_answered;
 use crate::bookings::payment::Payment;
 
 /// Maximum length of a return address, in bytes.
@@ -103,8 +104,9 @@ pub(crate) async fn begin(
 ) -> Result<Response, Problem> {
     let key = Key::required(&call.headers, &call.caller)?;
     let request: PaymentRequest = body::read(&call.headers, &bytes)?;
-    let id = find_id(&call, &order).await?;
-    let provider = provider_of_order(&call, id, request.provider).await?;
+    let mut current = find(&call, &order, None).await?;
+    let id = current.id;
+    let provider = provider_of_order(&call, &current, request.provider)?;
     // Libraries that build addresses encode the braces.
     let return_url = request.return_url.replace("%7Breturn_code%7D", PLACEHOLDER);
     check_return_url(&return_url, &id.to_string())?;
@@ -115,13 +117,11 @@ pub(crate) async fn begin(
             format!("name at most {MAX_GIFT_CARDS}"),
         ));
     }
-    if !request.gift_cards.is_empty() {
-        let mut current = read(&call, id).await?;
-        for (index, code) in request.gift_cards.iter().enumerate() {
-            // A retry may come after the order has ended, and must then get the stored answer.
-            if current.order.state.status == OrderStatus::Open && current.order.state.due() > 0 {
-                current = enter_gift_card(&call, current, code, &format!("/gift_cards/{index}")).await?;
-            }
+    must_be_answered(&call, &current).await?;
+    for (index, code) in request.gift_cards.iter().enumerate() {
+        // A retry may come after the order has ended, and must then get the stored answer.
+        if current.order.state.status == OrderStatus::Open && current.order.state.due() > 0 {
+            current = enter_gift_card(&call, current, code, &format!("/gift_cards/{index}")).await?;
         }
     }
     let mut fingerprint = Fingerprint::of("payment");
@@ -215,18 +215,13 @@ fn refused(amount: i64, currency: &str) -> Problem {
 
 /// The provider that a request names, if it serves all venues of the order; without a name, the first one that does. No
 /// error reveals which providers exist.
-async fn provider_of_order(call: &Call, order: OrderId, wanted: Option<String>) -> Result<String, Problem> {
+fn provider_of_order(call: &Call, order: &OrderView, wanted: Option<String>) -> Result<String, Problem> {
     let bindings = call.state.worker.bindings();
     if bindings.is_empty() {
         return Err(no_provider());
     }
-    // Without any binding the venues do not matter, which saves a read.
-    let legs = match bindings.iter().any(Binding::is_bound) {
-        true => read(call, order).await?.order.legs,
-        false => Vec::new(),
-    };
     let map = call.shard_map()?;
-    let venues = legs.iter().map(|leg| {
+    let venues = order.order.legs.iter().map(|leg| {
         let venue = map.venue_no(leg.venue)?;
         Some(binding::Venue {
             id: &venue.slug,
@@ -327,6 +322,7 @@ pub(crate) async fn confirm(
     if let Some(payment) = payment {
         current = pay_at_counter(&call, &current, payment).await?;
     } else if state.payments.is_empty() || state.status == OrderStatus::Open && state.due() == 0 {
+        must_be_answered(&call, &current).await?;
         // Refused if something is left to pay.
         let command = report(&call, current.id, Report::ConfirmedFree);
         current = apply(&call, &command, "/v1/orders/{order}/confirm").await?;

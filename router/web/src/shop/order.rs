@@ -2,6 +2,7 @@
 //!
 //! The id in the address is the right to the order: visitors have no cookie.
 
+mod answers;
 pub(super) mod bill;
 pub(super) mod calendar_file;
 pub(super) mod cancel;
@@ -31,9 +32,10 @@ use crate::model::{Good, Item, Moment, Order, OrderStatus, Product, Unit, Venue}
 use crate::response::Response;
 
 /// The texts that the field `note` of an order's address may name. A form that was refused leads there.
-const NOTES: [&str; 12] = [
+const NOTES: &[&str] = &[
     "note-amount-not-taken",
     "note-amount-too-small",
+    "note-answers-required",
     "note-cancel-refused",
     "note-card-blocked",
     "note-changed",
@@ -130,6 +132,8 @@ struct Purchase {
     goods: Vec<Good>,
     /// The invoices and credit notes, for the pages that show them.
     documents: Vec<invoices::Document>,
+    /// The questions of an open order, and the names on sold tickets.
+    answers: answers::Answers,
 }
 
 /// The places of an order in one slot.
@@ -156,12 +160,15 @@ impl Purchase {
             Some(_) if order.goods.is_empty() => Vec::new(),
             Some((home, _)) => visit.goods(&home.id).await?,
         };
-        Ok(Self {
+        let mut purchase = Self {
             order,
             museums,
             goods,
             documents: Vec::new(),
-        })
+            answers: answers::Answers::default(),
+        };
+        purchase.answers = answers::Answers::read(visit, &purchase).await?;
+        Ok(purchase)
     }
 
     fn home(&self) -> &Venue {

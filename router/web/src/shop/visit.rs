@@ -15,6 +15,9 @@ use crate::{Settings, Site};
 /// Maximum number of fields that are read from a query or a form.
 const MAX_FIELDS: usize = 256;
 
+/// The same for the forms of an order, which have the names and answers of a whole group.
+const MAX_ORDER_FIELDS: usize = 8_192;
+
 /// Names and values of a query or a form.
 pub(crate) type Fields = Vec<(String, String)>;
 
@@ -45,7 +48,11 @@ impl<'a> Visit<'a> {
             Method::POST => &request.body()[..],
             _ => request.uri().query().unwrap_or_default().as_bytes(),
         };
-        let fields = form_urlencoded::parse(encoded).into_owned().take(MAX_FIELDS);
+        let limit = match page {
+            Page::Pay | Page::Extend | Page::EnterCode => MAX_ORDER_FIELDS,
+            _ => MAX_FIELDS,
+        };
+        let fields = form_urlencoded::parse(encoded).into_owned().take(limit);
         Self {
             fields: fields
                 .filter(|(name, _)| !page.is_shared() || is_shared(name))

@@ -76,7 +76,8 @@ function tick() {
   document.querySelector('.rest')?.setAttribute('y', `${percentOver.toFixed(1)}%`);
 }
 
-// In the background, so that a typed e-mail address stays.
+// In the background, so that all typed fields stay. The button then need not send the form that pays.
+extendForm.querySelector('button')?.removeAttribute('form');
 extendForm.addEventListener('submit', async (event) => {
   event.preventDefault();
   if (extendForm.hasAttribute('aria-busy')) return;

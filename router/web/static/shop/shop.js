@@ -147,6 +147,8 @@ async function onSubmit(event) {
   const status = form.querySelector('.status');
   // Only a click may lead the window around a frame elsewhere, so the browser sends such a form itself.
   if (!(status instanceof HTMLElement) || form.target) return;
+  // A button with an address of its own gets a page back, with what was typed.
+  if (event.submitter?.hasAttribute('formaction')) return;
   event.preventDefault();
   if (form.hasAttribute('aria-busy')) return;
   form.setAttribute('aria-busy', 'true');

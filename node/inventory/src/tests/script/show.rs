@@ -54,6 +54,7 @@ pub(super) fn show_reply(output: &mut String, reply: &Reply) {
         Outcome::Relay(outcome) => show_relay_outcome(output, outcome),
         Outcome::Voucher(outcome) => show_voucher_outcome(output, outcome),
         Outcome::Pass(outcome) => writeln!(output, "{outcome:?}").unwrap(),
+        Outcome::AnswersChanged => writeln!(output, "answers changed").unwrap(),
         Outcome::Owed(outcome) => writeln!(output, "{outcome:?}").unwrap(),
         Outcome::NothingDue => writeln!(output, "nothing is due").unwrap(),
         Outcome::Probed { held } => writeln!(output, "reserve {}", if *held { "held" } else { "free" }).unwrap(),

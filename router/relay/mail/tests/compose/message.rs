@@ -187,6 +187,16 @@ fn confirmation_names_the_last_day_of_a_gift_card() {
 }
 
 #[test]
+fn name_stands_on_its_own_ticket_and_stays_text() {
+    let mut sample = sold();
+    let ticket = sample.legs[0].booking.tickets[1].id;
+    sample.legs[0].names = vec![(ticket, "Zoë <i>".to_owned())];
+    let mail = english(&sample);
+    assert!(mail.text.contains(&format!("  Zoë <i>\n  {ticket}\n")), "{}", mail.text);
+    assert_eq!(mail.html.matches("Zoë &lt;i&gt;").count(), 1);
+}
+
+#[test]
 fn ticket_without_a_code_says_what_to_do() {
     let mut sample = sold();
     sample.legs[0].payloads.fill(None);

@@ -15,6 +15,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::DirectionName;
+use crate::answers::gate::{self, GateVisitor};
 use crate::gates::units::UnitDetails;
 use crate::passes::scans::GatePass;
 
@@ -86,6 +87,9 @@ pub(crate) struct Admission {
     /// For a duplicate at an online gate: the ticket's place in its booking. Missing if it could not be read in time.
     #[serde(skip_serializing_if = "Option::is_none")]
     party: Option<Party>,
+    /// At an online gate, if the product has `names` or a question with `show_at_gate`, and the ticket is not void.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    visitor: Option<GateVisitor>,
 }
 
 /// The tickets of a booking that are not void, as they are now. A group often shows one of its tickets twice.
@@ -178,6 +182,7 @@ impl Admission {
             }),
             pass: None,
             party: None,
+            visitor: None,
         }
     }
 
@@ -192,6 +197,10 @@ impl Admission {
             if let Ok(Some(catalogue)) = call.catalogue(venue).await {
                 let (product, localizer) = (&admits.slot.product, &mut Localizer::of(&call.headers));
                 shown.details = UnitDetails::find(&catalogue.definition, product, &admits.unit, localizer);
+                if view.verdict != Verdict::Void {
+                    let visitor = &mut admission.visitor;
+                    gate::show(call, &catalogue.definition, product, view.ticket, visitor).await;
+                }
             }
             if view.verdict == Verdict::Duplicate {
                 admission.party = party(call, venue, view.ticket).await;
@@ -259,5 +268,6 @@ pub(super) fn rejected_scan(
         admits: None,
         pass: None,
         party: None,
+        visitor: None,
     }
 }

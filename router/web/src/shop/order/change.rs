@@ -221,6 +221,7 @@ fn mistake(visit: &Visit<'_>, code: &str) -> Mistake {
         "sold_out" | "slot_closed" | "unknown_slot" | "not_on_sale" => ("change-sold-out", "time"),
         "not_changeable" => ("terms-no-change", "time"),
         "not_refundable" => ("terms-no-fewer", "people"),
+        "answers_required" => ("change-needs-answers", "time"),
         "invalid_claim" | "claim_required" => ("claim-wrong", "claim"),
         _ => ("change-refused", "time"),
     };

@@ -18,15 +18,28 @@ use crate::shop::visit::{Visit, checked};
 const PROMO_CODE: &str = "promo-code";
 
 /// Buttons that take the order's codes off, and the form for another one, which is folded away unless a code was refused.
-pub(super) fn form(language: &Language, order: &Order, address: &str, refused: Option<&str>) -> Markup {
+/// With `owner`, the controls belong to the form with this id, and send its fields too.
+pub(super) fn form(
+    language: &Language,
+    order: &Order,
+    address: &str,
+    owner: Option<&str>,
+    refused: Option<&str>,
+) -> Markup {
+    let button = |remove: Option<&str>, label: &str| {
+        html! {
+            button name=[remove.map(|_| "remove")] value=[remove] form=[owner]
+                formaction=[owner.map(|_| format!("{address}/code"))] formnovalidate[owner.is_some()] { (label) }
+        }
+    };
     html! {
         @if order.has_codes() {
             form.row method="post" action={ (address) "/code" } {
                 @if let Some(discount) = &order.discount {
-                    button name="remove" value=(PROMO_CODE) { (t!(language, "code-remove", code = language.isolate(&discount.code))) }
+                    (button(Some(PROMO_CODE), &t!(language, "code-remove", code = language.isolate(&discount.code))))
                 }
                 @for card in &order.gift_cards {
-                    button name="remove" value=(card.last4) { (t!(language, "code-remove-card", last4 = language.isolate(&card.last4))) }
+                    (button(Some(&card.last4), &t!(language, "code-remove-card", last4 = language.isolate(&card.last4))))
                 }
             }
         }
@@ -35,10 +48,11 @@ pub(super) fn form(language: &Language, order: &Order, address: &str, refused: O
             form.redeem method="post" action={ (address) "/code" } {
                 p.field {
                     label for="code" { (t!(language, "code-label")) }
-                    input #code name="code" required maxlength="60" dir="ltr" autocomplete="off" autocapitalize="characters"
+                    input #code name="code" form=[owner] required[owner.is_none()] maxlength="60" dir="ltr" autocomplete="off" autocapitalize="characters"
                         spellcheck="false" value=[refused] aria-invalid=[refused.map(|_| "true")];
                 }
-                button { (t!(language, "code-redeem")) }
+                @if let Some(code) = owner.and(refused) { input type="hidden" name="refused" value=(code) form=[owner]; }
+                (button(None, &t!(language, "code-redeem")))
                 (send_status(language))
             }
         }
@@ -80,9 +94,16 @@ async fn remove(visit: &Visit<'_>, code: &str) -> Outcome {
     };
     match visit.api.send(Method::DELETE, &path, None, &json!({})).await {
         // After a refusal the order's page shows what has become of the order.
-        Ok(OrderId { .. }) | Err(Failure::Refused(_)) => Ok(back_to_order(visit, None)),
+        Ok(OrderId { .. }) | Err(Failure::Refused(_)) => held::back(visit, None).await,
         Err(failure) => Err(failure),
     }
+}
+
+/// Whether the form that pays has a code that was not tried yet: the buyer has pressed Enter in its field.
+pub(super) fn is_new(visit: &Visit<'_>) -> bool {
+    visit
+        .field("code")
+        .is_some_and(|code| Some(code) != visit.field("refused"))
 }
 
 pub(in crate::shop) async fn enter(visit: &Visit<'_>) -> Outcome {
@@ -98,7 +119,7 @@ pub(in crate::shop) async fn enter(visit: &Visit<'_>) -> Outcome {
         entered => entered,
     };
     let reason = match entered {
-        Ok(OrderId { .. }) => return Ok(back_to_order(visit, None)),
+        Ok(OrderId { .. }) => return held::back(visit, None).await,
         Err(Failure::Refused(refusal)) => match refusal.code.as_str() {
             "unknown_voucher" | "invalid_body" => "code-unknown",
             "voucher_not_valid" => "code-not-valid",

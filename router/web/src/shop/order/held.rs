@@ -4,9 +4,9 @@ use maud::html;
 use rotunda_languages::t;
 use serde_json::json;
 
-use super::{Purchase, back_to_order, bill, codes, command, note};
+use super::{Purchase, answers, back_to_order, bill, codes, command, note};
 use crate::api::Failure;
-use crate::model::{Order, OrderId};
+use crate::model::{Order, OrderId, OrderStatus};
 use crate::response::Response;
 use crate::shop::layout::{Frame, GAP, Mistake, around, hidden, notice, send_status, summary};
 use crate::shop::visit::{Visit, new_key, with_query};
@@ -50,11 +50,16 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong: Option<Wrong<'
     // An order without tickets has its own words.
     let words = |tickets: &'static str, goods: &'static str| if entries.is_empty() { goods } else { tickets };
     let key = || hidden(&[("key", new_key())]);
+    let (questions, mut mistakes) = answers::fields(visit, purchase);
+    mistakes.extend(wrong_email.map(|_| Mistake::new(t!(language, "email-wrong"), "email")));
+    mistakes.extend(wrong_code.map(|(_, reason)| Mistake::new(t!(language, reason), "code")));
+    let email = wrong_email.or_else(|| visit.field("email").filter(|_| visit.is_form()));
+    let owner = purchase.answers.form_id();
     let main = html! {
-        @if wrong_email.is_some() {
-            (summary(language, &[Mistake::new(t!(language, "email-wrong"), "email")]))
-        } @else if let Some((_, reason)) = wrong_code {
-            (summary(language, &[Mistake::new(t!(language, reason), "code")]))
+        // The Enter key presses the first button of a form, which must not be the one for more time.
+        @if owner.is_some() { button.unseen form=[owner] tabindex="-1" aria-hidden="true" {} }
+        @if !mistakes.is_empty() {
+            (summary(language, &mistakes))
         } @else if let Some(note) = note(visit) {
             (note)
         } @else if order.payments.iter().any(|payment| payment.status != "requested") {
@@ -67,7 +72,8 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong: Option<Wrong<'
             div.row {
                 form #extend method="post" action={ (address) "/extend" } {
                     (key())
-                    button disabled[order.extensions_left == 0] { (t!(language, "more-time")) }
+                    button form=[owner] formaction=[owner.map(|_| format!("{address}/extend"))] formnovalidate[owner.is_some()]
+                        disabled[order.extensions_left == 0] { (t!(language, "more-time")) }
                 }
                 form #release method="post" action={ (address) "/release" } { button { (t!(language, "release")) } }
             }
@@ -78,14 +84,15 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong: Option<Wrong<'
                 data-extended=(t!(language, "extended")) {}
         }
         (bill::section(visit, purchase))
-        @if (order.due() > 0 || order.has_codes()) && !purchase.has_only_gift_cards() { (codes::form(language, order, &address, wrong_code.map(|(typed, _)| typed))) }
-        form.pay method="post" action={ (address) "/pay" } {
+        @if (order.due() > 0 || order.has_codes()) && !purchase.has_only_gift_cards() { (codes::form(language, order, &address, owner, wrong_code.map(|(typed, _)| typed))) }
+        form.pay id=[owner] method="post" action={ (address) "/pay" } {
             (key())
+            (questions)
             @if visit.settings.stores_contacts {
                 p.field {
                     label for="email" { (t!(language, "email")) }
                     input #email name="email" type="email" autocomplete="email" dir="ltr" maxlength="254"
-                        required[!order.has_contact] value=[wrong_email] aria-invalid=[wrong_email.map(|_| "true")]
+                        required[!order.has_contact] value=[email] aria-invalid=[wrong_email.map(|_| "true")]
                         aria-describedby="email-hint";
                     span.quiet #email-hint {
                         @if order.has_contact { (t!(language, "email-stored")) }
@@ -121,6 +128,17 @@ pub(in crate::shop) async fn extend(visit: &Visit<'_>) -> Outcome {
         Ok(OrderId { .. }) | Err(Failure::Refused(_)) => None,
         Err(failure) => return Err(failure),
     };
+    back(visit, note).await
+}
+
+/// Leads to the order. If the request has names and answers, responds with the page itself, so that they stay in it.
+pub(super) async fn back(visit: &Visit<'_>, note: Option<&str>) -> Outcome {
+    if answers::is_typed(visit) {
+        let purchase = Purchase::load(visit).await?;
+        if purchase.order.status == OrderStatus::Open && purchase.order.expires_in > 0 {
+            return Ok(page(visit, &purchase, None));
+        }
+    }
     Ok(back_to_order(visit, note))
 }
 

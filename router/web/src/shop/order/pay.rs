@@ -6,7 +6,7 @@ use maud::html;
 use rotunda_languages::t;
 use serde_json::json;
 
-use super::{Purchase, api_path, back_to_order, bill, command, held, read};
+use super::{Purchase, answers, api_path, back_to_order, bill, codes, command, held, read};
 use crate::api::{Failure, Refusal};
 use crate::model::{Order, OrderId, OrderStatus, Payment};
 use crate::response::{Response, ResponseExt as _};
@@ -20,21 +20,25 @@ pub(super) const POLL_SECONDS: &str = "3";
 const PROCESSING_POLL_SECONDS: &str = "15";
 
 pub(in crate::shop) async fn pay(visit: &Visit<'_>) -> Outcome {
-    let order = read(visit).await?;
-    if order.status == OrderStatus::Open && visit.settings.stores_contacts {
+    if codes::is_new(visit) {
+        return codes::enter(visit).await;
+    }
+    let mut order = read(visit).await?;
+    if order.status == OrderStatus::Open {
         let email = visit.field("email").unwrap_or_default();
-        if (!email.is_empty() || !order.has_contact) && !store_contact(visit, email).await? {
-            let page = held::page(
-                visit,
-                &Purchase::of(visit, order).await?,
-                Some(held::Wrong::Email(email)),
-            );
-            return Ok(page.with_status(StatusCode::UNPROCESSABLE_ENTITY));
+        let is_new = visit.settings.stores_contacts && (!email.is_empty() || !order.has_contact);
+        let wrong = (is_new && !store_contact(visit, email).await?).then_some(held::Wrong::Email(email));
+        if wrong.is_some() || answers::is_typed(visit) {
+            let mut purchase = Purchase::of(visit, order).await?;
+            if !purchase.answers.store(visit).await? || wrong.is_some() {
+                return Ok(held::page(visit, &purchase, wrong).with_status(StatusCode::UNPROCESSABLE_ENTITY));
+            }
+            order = purchase.order;
         }
     }
     if order.status == OrderStatus::Open && order.due() == 0 {
         return match command(visit, "confirm", &json!({})).await {
-            Err(Failure::Refused(refusal)) if refusal.code == "voucher_not_valid" => {
+            Err(Failure::Refused(refusal)) if matches!(&*refusal.code, "voucher_not_valid" | "answers_required") => {
                 Ok(back_to_order(visit, note_of(&refusal)))
             }
             Ok(OrderId { .. }) | Err(Failure::Refused(_)) => Ok(back_to_order(visit, None)),
@@ -97,6 +101,7 @@ fn note_of(refusal: &Refusal) -> Option<&'static str> {
         ("payment_refused", Some("below_minimum")) => "note-amount-too-small",
         ("payment_refused", Some("not_a_multiple")) => "note-amount-not-taken",
         ("voucher_not_valid", _) => "note-card-blocked",
+        ("answers_required", _) => "note-answers-required",
         ("too_large", _) => "note-too-many-payments",
         _ => "note-no-provider",
     })

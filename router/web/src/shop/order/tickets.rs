@@ -168,6 +168,7 @@ fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
                         Some(code) => (drawing(&code, &t!(language, "code-of", number = number))),
                         None => p.no-code { (t!(language, "no-code")) },
                     }
+                    @if let Some(name) = purchase.answers.names.get(&ticket.id) { p.holder { bdi translate="no" { (name) } } }
                     p {
                         strong { (entry.unit_name(language, &ticket.unit)) } " "
                         @if matches!(&*ticket.status, "inside" | "used") { span { (t!(language, "used")) } " " }
