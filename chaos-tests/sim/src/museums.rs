@@ -1,6 +1,8 @@
 //! The venues of simulated clusters. They have few slots with few places, so that many visitors compete for the same
 //! places.
 
+mod passes;
+
 use rotunda_booking::catalogue::{
     BundleDefinition, BundleUnitDefinition, Checkout, Opening, ProductDefinition, ProductKind, VenueDefinition,
 };
@@ -63,6 +65,13 @@ fn product(slug: &str, kind: ProductKind, capacity: u32, guides: Option<u32>) ->
         units: vec![unit("adult", 1_400, 1), unit("family", 3_200, 4)],
         ..Default::default()
     }
+}
+
+/// Adds the rules of real museums to the venue with this number.
+#[must_use]
+pub fn with_rules(_number: usize, mut venue: VenueDefinition) -> VenueDefinition {
+    passes::add(&mut venue);
+    venue
 }
 
 /// The definition of a venue, numbered from 0.

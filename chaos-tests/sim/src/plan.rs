@@ -35,6 +35,9 @@ const RELAYS_EVERY: u64 = 4;
 /// Seeds that are a multiple of this have commerce: see [`Plan::commerce`].
 const COMMERCE_EVERY: u64 = 3;
 
+/// Seeds with commerce also have [`Plan::museum_rules`], except for the multiples of this.
+const PLAIN_COMMERCE_EVERY: u64 = 9;
+
 /// Number of buyers in a plan with commerce. They compete for few gift cards and promo codes.
 const BUYERS_WITH_VOUCHERS: u32 = 4;
 
@@ -72,6 +75,9 @@ pub struct Plan {
     /// counters, and staff change vouchers and catalogues.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub commerce: bool,
+    /// The venues also have the rules of [`crate::museums::with_rules`], and visitors hold through several channels.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub museum_rules: bool,
     /// Nodes that join and leave, an operator who moves replicas, and faults that interrupt the jobs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub elasticity: Option<Elasticity>,
@@ -113,7 +119,8 @@ impl Plan {
     /// Draws the plan of a seed.
     #[must_use]
     pub fn from_seed(seed: u64, span: Duration, nodes: u32, shards: u64, kinds: &[FaultKind]) -> Self {
-        let plan = Self::draw(seed, span, (nodes, shards), kinds, seed.is_multiple_of(COMMERCE_EVERY));
+        let mut plan = Self::draw(seed, span, (nodes, shards), kinds, seed.is_multiple_of(COMMERCE_EVERY));
+        plan.museum_rules = plan.commerce && !seed.is_multiple_of(PLAIN_COMMERCE_EVERY);
         let has_changes = !seed.is_multiple_of(2) || seed.is_multiple_of(CHANGES_WITH_RELAYS_EVERY);
         match has_changes && kinds != [FaultKind::LateAnswers] {
             true => plan.with_changes(kinds),
@@ -184,6 +191,7 @@ impl Plan {
                 .collect(),
             relays: if has_relays { relays } else { 0 },
             commerce,
+            museum_rules: false,
             elasticity: None,
             faults: faults::schedule(SeededRng::stream(seed, "faults"), span, nodes, kinds),
         }

@@ -6,6 +6,7 @@
 mod buyer;
 mod gate;
 mod offers;
+mod passes;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -111,6 +112,8 @@ pub struct Visitor {
     enabled_steps: Vec<Range<u64>>,
     only_reads: bool,
     buys_goods: bool,
+    /// See [`Plan::museum_rules`].
+    has_rules: bool,
     history: HistoryBuffer,
     begun: Instant,
     /// The latest bookings: id, id of the venue, and the status in the latest response.
@@ -145,6 +148,7 @@ impl Visitor {
             enabled_steps: visits.steps.iter().map(|(from, to)| *from..*to).collect(),
             only_reads: visits.only_reads,
             buys_goods: plan.commerce,
+            has_rules: plan.museum_rules,
             history,
             begun,
             bookings: Vec::new(),
@@ -186,6 +190,7 @@ impl Visitor {
 
     async fn step(&mut self) {
         match self.rng.below(100) {
+            0..8 if self.has_rules => self.use_pass().await.unwrap_or_default(),
             0..40 => self.hold().await,
             40..52 => {
                 self.change(|booking, rng, _| Operation::Confirm {
@@ -337,13 +342,13 @@ impl Visitor {
         self.submit(command, slug).await;
     }
 
-    async fn submit(&mut self, command: Command, slug: String) {
+    async fn submit(&mut self, command: Command, slug: String) -> Option<Outcome> {
         let mut op = Op::of_command(self.name.clone(), &command, self.now_ns());
         op.key = op.command.map(|key| key.to_string());
         op.request.venue = Some(slug.clone());
         let answer = self.client.submit(&command, Instant::now() + REQUEST_TIMEOUT).await;
         let now = self.now_ns();
-        let op = match answer {
+        let op = match &answer {
             Ok(submitted) => {
                 if let Outcome::Booking(view) | Outcome::Rebooked { booking: view, .. } = &submitted.reply.outcome {
                     self.gate.add_tickets(view, &slug);
@@ -361,13 +366,14 @@ impl Visitor {
                 }
                 op.with_reply(submitted.shard, &submitted.reply, now)
             }
-            Err(error) => failed_op(op, &error, now),
+            Err(error) => failed_op(op, error, now),
         };
         if self.sent.len() >= MAX_RECENT_BOOKINGS {
             self.sent.remove(0);
         }
         self.sent.push((command, slug));
         self.history.write(Line::Op(op));
+        answer.ok().map(|submitted| submitted.reply.outcome)
     }
 
     async fn read_booking(&mut self) {

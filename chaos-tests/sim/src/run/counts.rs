@@ -39,7 +39,7 @@ pub(super) fn counts(
     for (name, count) in booking_changes(operations) {
         counts.insert(name, count);
     }
-    counts.extend(waivers(verdicts));
+    counts.extend(waivers_and_passes(verdicts));
     for name in placement(history) {
         *counts.entry(name).or_default() += 1;
     }
@@ -130,11 +130,11 @@ fn placement(history: &SavedHistory) -> impl Iterator<Item = &'static str> {
 }
 
 /// Numbers of waivers, new or repeated, that admitted a visitor outside the ticket's window. Invariant I6 counts them,
-/// because a response in the history says only that the visitor was accepted.
-fn waivers(verdicts: &[Verdict]) -> impl Iterator<Item = (&'static str, u64)> {
+/// because a response in the history says only that the visitor was accepted. It also counts the use of passes.
+fn waivers_and_passes(verdicts: &[Verdict]) -> impl Iterator<Item = (&'static str, u64)> {
     let of_gates = verdicts.iter().filter(|verdict| verdict.id == "I6");
     let counts = of_gates.flat_map(|verdict| verdict.looked_at.iter().copied());
-    counts.filter(|(name, _)| name.starts_with("waived"))
+    counts.filter(|(name, _)| name.starts_with("waived") || name.ends_with("passes"))
 }
 
 /// Numbers of sales, orders, payments, vouchers, invoices, events and deliveries that their invariants have checked.

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use rotunda_booking::admission::{Admit, Direction, Scan};
 use rotunda_booking::command::Operation;
-use rotunda_booking::ids::{TicketId, VenueNo};
+use rotunda_booking::ids::{BookingId, TicketId, VenueNo};
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::time::Timestamp;
 
@@ -34,12 +34,15 @@ const WAIVERS_PER_MILLE: u32 = 300;
 
 /// The pool of issued tickets, each with the id of its venue. Any of them may be shown at any gate.
 #[derive(Clone, Debug, Default)]
-pub struct SharedTickets(Arc<Mutex<VecDeque<(TicketId, String)>>>);
+pub struct SharedTickets {
+    timed: Arc<Mutex<VecDeque<(TicketId, String)>>>,
+    passes: Arc<Mutex<Vec<(BookingId, TicketId)>>>,
+}
 
 impl SharedTickets {
     /// Adds the tickets of a booking.
     pub(super) fn add(&self, view: &BookingView, slug: &str) {
-        let mut shared = self.0.lock();
+        let mut shared = self.timed.lock();
         for ticket in &view.tickets {
             if !shared.iter().any(|(known, _)| *known == ticket.id) {
                 shared.push_back((ticket.id, slug.to_owned()));
@@ -80,6 +83,11 @@ impl Gate {
             offline_scans: VecDeque::new(),
             waives,
         }
+    }
+
+    /// The passes that all visitors share, each with its booking.
+    pub(super) fn passes(&self) -> &Mutex<Vec<(BookingId, TicketId)>> {
+        &self.tickets.passes
     }
 
     /// Adds issued tickets to the pool.
@@ -159,7 +167,7 @@ impl Gate {
     }
 
     fn scan(&mut self, device: &str, rng: &mut SeededRng) -> Option<(Admit, String)> {
-        let shared = self.tickets.0.lock();
+        let shared = self.tickets.timed.lock();
         let (ticket, slug) = shared.get(rng.below(shared.len())).cloned()?;
         drop(shared);
         self.scan_count += 1;

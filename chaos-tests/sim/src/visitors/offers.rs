@@ -25,6 +25,11 @@ const LATER_DAYS: i32 = 3;
 pub async fn import_venues(client: &ClusterClient, plan: &Plan, deadline: Instant) -> Result<Vec<Offer>, ClientError> {
     let definitions = (0..museums::VENUES).map(museums::venue);
     let definitions: Vec<_> = match plan.commerce {
+        true if plan.museum_rules => definitions
+            .map(samples::with_commerce)
+            .enumerate()
+            .map(|(number, venue)| museums::with_rules(number, venue))
+            .collect(),
         true => definitions.map(samples::with_commerce).collect(),
         false => definitions.collect(),
     };

@@ -32,6 +32,7 @@ fn seeds_with_every_fault_are_sound_and_repeatable() {
         "merges of scans",
         "waived online",
         "waived offline",
+        "entries with passes",
         "snapshots installed",
         "truncations of a log",
         "torn tails",
