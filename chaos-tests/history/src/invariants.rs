@@ -21,6 +21,7 @@ mod debits;
 mod deliveries;
 mod durable;
 pub mod evidence;
+mod fees;
 mod gates;
 mod gift_cards;
 mod healing;

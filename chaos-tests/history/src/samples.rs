@@ -1,9 +1,10 @@
 //! Sample units, goods, prices and promo codes. The venues of the model cluster and of the simulator both sell them.
 
 use rotunda_booking::catalogue::{
-    GoodDefinition, GoodKind, PassDefinition, PassEntries, PassStart, PriceLimits, PriceRule, Seller, UnitDefinition,
-    VenueDefinition,
+    Fee, GoodDefinition, GoodKind, PassDefinition, PassEntries, PassStart, Per, PriceLimits, PriceRule, Seller,
+    UnitDefinition, VenueDefinition,
 };
+use rotunda_booking::command::Channel;
 use rotunda_booking::time::Timestamp;
 use rotunda_booking::vouchers::{Discount, DiscountTerms, PromoCode};
 
@@ -81,6 +82,25 @@ pub fn with_commerce(mut venue: VenueDefinition) -> VenueDefinition {
         }];
     }
     venue
+}
+
+/// Gives all products a fee for each ticket on the web, and one for each order in all channels.
+pub fn add_fees(venue: &mut VenueDefinition) {
+    let fee = |slug: &str, amount, per, channels: &[Channel]| Fee {
+        slug: slug.to_owned(),
+        name: slug.to_owned(),
+        texts: Default::default(),
+        amount,
+        per,
+        channels: channels.iter().copied().collect(),
+        also_free: per == Per::Order,
+    };
+    for product in &mut venue.products {
+        product.fees = vec![
+            fee("booking", 150, Per::Ticket, &[Channel::Web]),
+            fee("service", 90, Per::Order, &[]),
+        ];
+    }
 }
 
 /// A new promo code. One that takes off an amount is for the product `general` only.

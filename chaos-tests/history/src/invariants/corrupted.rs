@@ -9,6 +9,7 @@
 
 mod admissions;
 mod changes;
+mod fees;
 mod invoices;
 mod logs;
 mod orders;

@@ -2,7 +2,7 @@
 //!
 //! The check keeps a ledger of its own. A confirmation adds a booking's total and persons, a cancellation subtracts
 //! them (line by line or all together), and rebooking replaces the old amounts by the new ones. The sums must match the
-//! catalogue (`prices`), the totals shown to buyers, the issued tickets, and the sold places in every replica's final
+//! catalogue (`prices`, `fees`), the totals shown to buyers, the issued tickets, and the sold places in every replica's final
 //! state. Where the replay has read the ledger that the product keeps itself, each of its lines must post its items to
 //! the right accounts, and the items of each booking must add up to the same sum.
 //!
@@ -18,13 +18,13 @@ use rotunda_booking::ledger::{Account, LedgerLine};
 use rotunda_booking::outcome::{BookingStatus, BookingView, LineView, Outcome, TicketStatus, TicketView};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::Invariant;
 use super::books::posted;
 use super::evidence::{Evidence, Step};
 use super::leg_changes::LegChange;
 use super::pools::Pools;
 use super::prices::{goods_errors, line_errors, live_totals, sum_errors};
 use super::verdict::{Finding, Verdict};
+use super::{Invariant, fees};
 use crate::lines::{FinalBooking, OpKind, OpOutcome};
 
 pub(super) struct Ledger;
@@ -50,6 +50,7 @@ impl Invariant for Ledger {
                 books.post(*id, step, &mut pools, &mut verdict);
             }
         }
+        fees::check(evidence, &mut verdict);
         check_takings(evidence, &books, &mut verdict);
         check_replicas(evidence, &books, &mut verdict);
         check_product_ledgers(evidence, &books, &mut verdict);
@@ -79,6 +80,8 @@ struct Books {
 struct Sale {
     /// Money and persons of each slot line and good that is not cancelled, by its number.
     lines: BTreeMap<u16, (i64, i64)>,
+    /// The fees that were not returned. They outlast the lines.
+    fees: i64,
     /// The slot lines as they were sold.
     priced: Vec<LineView>,
     /// Valid tickets.
@@ -140,9 +143,12 @@ impl Books {
                 let sale = self.sold.entry(*booking).or_default();
                 let before = sale.sum();
                 let (money, persons) = sale.reverse(lines);
+                let paid_fees = std::mem::replace(&mut sale.fees, fees::kept(view));
+                // The sums are those of confirmed bookings.
+                let money = money + paid_fees - if sale.lines.is_empty() { 0 } else { sale.fees };
                 // A completely cancelled booking still shows the total that it had before its last lines were
                 // cancelled.
-                let total = if sale.lines.is_empty() { before.0 } else { sale.sum().0 };
+                let total = sale.fees + if sale.lines.is_empty() { before.0 } else { sale.sum().0 };
                 if view.total != total {
                     wrong.push(format!(
                         "the response shows {} after a cancellation that leaves {total}",
@@ -172,6 +178,7 @@ impl Books {
                 let keeps_tickets = step.rules >= Rules::V2;
                 wrong.extend(kept_tickets_error(&sale.tickets, &valid_tickets(view), keeps_tickets));
                 let (money, persons) = sale.reverse(&[]);
+                let money = money + sale.fees;
                 if view.total - money != *difference {
                     let total = view.total;
                     wrong.push(format!(
@@ -220,7 +227,9 @@ impl Books {
         let sale = self.sold.entry(view.id).or_default();
         sale.lines = lines.collect();
         sale.priced.clone_from(&view.lines);
+        sale.fees = fees::kept(view);
         let (money, persons) = sale.sum();
+        let money = money + sale.fees;
         if i64::try_from(view.tickets.len()) != Ok(persons) {
             let (tickets, status) = (view.tickets.len(), view.status);
             wrong.push(format!("{persons} persons got {tickets} tickets, {status:?}"));
@@ -300,7 +309,7 @@ fn check_product_ledgers(evidence: &Evidence<'_>, books: &Books, verdict: &mut V
             posting_error(line).into_iter().for_each(&mut report);
         }
         for (id, sale) in books.sold.iter().filter(|(id, _)| id.venue == venue) {
-            let (found, sold) = (sums.get(&id.seq).copied().unwrap_or(0), sale.sum().0);
+            let (found, sold) = (sums.get(&id.seq).copied().unwrap_or(0), sale.sum().0 + sale.fees);
             if found != sold {
                 report(format!(
                     "its ledger has {found} for booking {id}, which was sold for {sold}"

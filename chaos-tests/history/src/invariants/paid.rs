@@ -143,12 +143,15 @@ fn check_discount(order: &FinalOrder<'_>, debits: &Debits<'_>, verdict: &mut Ver
     }
 }
 
-/// Price of the lines that still have valid tickets, and of the goods that were not cancelled.
+/// Price of the lines that still have valid tickets, and of the goods and fees that were not cancelled.
 fn valid_worth(leg: &BookingView) -> i64 {
-    if !matches!(leg.status, BookingStatus::Confirmed | BookingStatus::Redeemed) {
-        return 0;
+    match leg.status {
+        BookingStatus::Confirmed | BookingStatus::Redeemed => {
+            live_totals(leg).map(|(_, total)| total).sum::<i64>() + super::fees::kept(leg)
+        }
+        BookingStatus::Cancelled => super::fees::kept(leg),
+        _ => 0,
     }
-    live_totals(leg).map(|(_, total)| total).sum()
 }
 
 fn owed(order: &FinalOrder<'_>) -> i64 {

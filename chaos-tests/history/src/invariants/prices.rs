@@ -16,12 +16,12 @@ use super::verdict::Verdict;
 const WHOLE: i64 = 10_000;
 const MINUTES_A_DAY: i64 = 24 * 60;
 
-/// The number and total of each slot line and good that was not cancelled individually.
+/// The number and total of each slot line and good that was not cancelled individually. Fees are left out.
 pub(super) fn live_totals(view: &BookingView) -> impl Iterator<Item = (u16, i64)> {
     let lines = (0..)
         .zip(&view.lines)
         .map(|(number, line)| (number, line.total, line.cancelled));
-    let goods = (FIRST_LINE..).zip(&view.goods);
+    let goods = (FIRST_LINE..).zip(&view.goods).filter(|(_, good)| !good.is_fee());
     let all = lines.chain(goods.map(|(number, good)| (number, good.total, good.cancelled)));
     all.filter_map(|(number, total, cancelled)| (!cancelled).then_some((number, total)))
 }
@@ -46,7 +46,7 @@ pub(super) fn sum_errors(view: &BookingView) -> Vec<String> {
         (each.checked_mul(quantity.into()) != Some(total)).then(|| format!("{quantity} x {each} do not sum to {total}"))
     };
     let mut wrong: Vec<String> = lines.chain(goods).filter_map(error).collect();
-    if live_totals(view).map(|(_, total)| total).sum::<i64>() != view.total {
+    if live_totals(view).map(|(_, total)| total).sum::<i64>() + super::fees::kept(view) != view.total {
         wrong.push(format!("the lines do not sum to {}", view.total));
     }
     wrong
@@ -115,7 +115,11 @@ pub(super) fn goods_errors(pools: &Pools, view: &BookingView) -> Vec<String> {
         }
         _ => Some(format!("the catalogue has no {} for {}", sold.good, sold.unit_price)),
     };
-    view.goods.iter().filter_map(error).collect()
+    view.goods
+        .iter()
+        .filter(|good| !good.is_fee())
+        .filter_map(error)
+        .collect()
 }
 
 fn tax_error(tax: i64, total: i64, rate: u32) -> Option<String> {

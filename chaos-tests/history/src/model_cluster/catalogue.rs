@@ -8,7 +8,7 @@ use rotunda_booking::command::{SlotPlan, SlotSpec};
 use rotunda_booking::ids::{SlotRef, VenueNo};
 use rotunda_booking::time::{ServiceDay, Timestamp};
 
-use crate::samples::{unit, with_commerce};
+use crate::samples::{add_fees, unit, with_commerce};
 
 const MINUTE: i64 = 60_000;
 const DAY: i64 = 24 * 60 * MINUTE;
@@ -74,6 +74,10 @@ pub(super) fn definition(venue: VenueNo) -> VenueDefinition {
         products,
         ..Default::default()
     });
+    // Only some histories have a third venue.
+    if venue.0 == 3 {
+        add_fees(&mut definition);
+    }
     // Clients pay the list prices, except in the afternoon.
     for product in &mut definition.products {
         product.pricing.rules.retain(|rule| rule.from_minute > 0);

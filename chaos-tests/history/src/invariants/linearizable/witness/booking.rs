@@ -32,17 +32,18 @@ impl Booking {
     }
 
     /// Cancels lines, or all remaining ones if none is given. A completely cancelled booking still shows the total that
-    /// it had before.
+    /// it had before. Fees stay, as they do when a buyer cancels.
     pub(super) fn cancel(&mut self, lines: &[u16]) {
         let stays = |number: &u16| !lines.is_empty() && !lines.contains(number);
         for (number, line) in (0..).zip(&mut self.lines) {
             *line = line.filter(|_| stays(&number));
         }
+        let fees = self.total - self.totals.values().sum::<i64>();
         self.totals.retain(|number, _| stays(number));
         if self.totals.is_empty() {
             self.status = BookingStatus::Cancelled;
         } else {
-            self.total = self.totals.values().sum();
+            self.total = self.totals.values().sum::<i64>() + fees;
         }
     }
 
