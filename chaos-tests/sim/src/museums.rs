@@ -71,6 +71,7 @@ fn product(slug: &str, kind: ProductKind, capacity: u32, guides: Option<u32>) ->
 #[must_use]
 pub fn with_rules(_number: usize, mut venue: VenueDefinition) -> VenueDefinition {
     passes::add(&mut venue);
+    rotunda_history::samples::add_fees(&mut venue);
     venue
 }
 

@@ -197,7 +197,7 @@ fn unknown_product(slug: &str, product: &str) -> Problem {
         ("product" = Option<String>, Query, description = "Only slots of this product"),
         ("from" = String, Query, description = "First service day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
-        ("units" = Option<String>, Query, description = "Units and quantities to check, for example `adult:2,child:1`"),
+        ("units" = Option<String>, Query, description = "Units and quantities to check, for example `adult:2,child:1` or `family:1:pax=5,resident:2:amount=500`"),
         ("channel" = Option<String>, Query, pattern = "^(web|kiosk|counter|reseller|phone)$", description = "Sales channel; default: `counter` with a token of the staff (counter, manager, operator), otherwise `web`"),
         ("Rotunda-Commit" = Option<String>, Header, description = "Commit token of an earlier response. This response shows at least that state"),
     ),
@@ -316,7 +316,11 @@ fn write_answer(
     let Answer::Availability { time, slots } = &shared.answered.answer else {
         return Ok(());
     };
-    let mut prices = PriceLists::new(definition);
+    let mut prices = PriceLists::new(
+        definition,
+        rotunda_booking::command::Channel::Web,
+        units.unwrap_or_default(),
+    );
     let shown = slots.iter().map(|slot| {
         let position = definition
             .products

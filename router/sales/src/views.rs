@@ -377,6 +377,19 @@ pub struct UnitPrice {
     pub(crate) unit: String,
     /// Price, tax included.
     pub(crate) price: Money<'static>,
+    /// Booking fees that are added for each ticket. The first price that a buyer sees must include them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) fee: Option<Money<'static>>,
+    /// Booking fees that are added once to a booking with this unit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) order_fee: Option<Money<'static>>,
+}
+
+/// What the units of a slot cost, and the requested party.
+#[derive(Clone, Debug)]
+pub struct SlotPrices {
+    pub(crate) units: Arc<[UnitPrice]>,
+    pub(crate) total: Option<Money<'static>>,
 }
 
 /// A time slot.
@@ -411,6 +424,10 @@ pub struct Slot<'a> {
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "serialize_prices")]
     #[schema(value_type = Option<Vec<UnitPrice>>)]
     prices: Option<Arc<[UnitPrice]>>,
+    /// Only with the parameter `units`, and for a product with fees, group prices or a `suggested_price`: what a hold of
+    /// these units costs, with all fees. An `amount` outside its bounds counts as the nearest one within them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    total: Option<Money<'static>>,
 }
 
 fn serialize_prices<S: serde::Serializer>(prices: &Option<Arc<[UnitPrice]>>, serializer: S) -> Result<S::Ok, S::Error> {
@@ -419,7 +436,7 @@ fn serialize_prices<S: serde::Serializer>(prices: &Option<Arc<[UnitPrice]>>, ser
 
 impl<'a> Slot<'a> {
     /// `offer` is the slot's product with the prices of its units.
-    pub fn new(slot: &'a SlotView, offer: Option<(&ProductDefinition, Arc<[UnitPrice]>)>) -> Self {
+    pub fn new(slot: &'a SlotView, offer: Option<(&ProductDefinition, SlotPrices)>) -> Self {
         let starts_at = slot.slot.start.to_rfc3339(slot.slot.offset_minutes);
         let ends_at = slot.end.to_rfc3339(slot.slot.offset_minutes);
         // For most slots it is the start, and repeating that would add 45 bytes to each.
@@ -444,7 +461,8 @@ impl<'a> Slot<'a> {
             capacity: slot.capacity,
             vacancies: slot.vacancies,
             fits: None,
-            prices: offer.map(|(_, prices)| prices),
+            total: offer.as_ref().and_then(|(_, prices)| prices.total.clone()),
+            prices: offer.map(|(_, prices)| prices.units),
         }
     }
 

@@ -4,9 +4,11 @@
 mod bundles;
 mod cancellations;
 mod counters;
+mod fees;
 mod overrule;
 mod owed;
 mod payable;
+mod prices;
 mod terms;
 mod vouchers;
 

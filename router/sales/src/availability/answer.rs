@@ -299,7 +299,7 @@ pub(super) fn put_slots(
     let definition = &view.snapshot.catalogue.definition;
     body.write_all(b"[")?;
     let mut is_first = true;
-    let mut prices = PriceLists::new(definition);
+    let mut prices = PriceLists::new(definition, rotunda_booking::command::Channel::Web, units);
     for (position, product_day) in view.snapshot.product_days(range) {
         let Some(product) = definition.products.get(position) else {
             continue;
@@ -354,5 +354,5 @@ pub(super) fn slot_bytes(product: &ProductDefinition) -> usize {
     let highest_set = set.map(|(_, price)| *price).max().unwrap_or(0);
     let units = product.units.iter();
     let units = units.map(|unit| 49 + digits(unit.price.max(highest_set)) + raised + unit.slug.len());
-    265 + 2 * product.slug.len() + units.sum::<usize>()
+    265 + 2 * product.slug.len() + units.sum::<usize>() + super::prices::extra_bytes(product)
 }

@@ -375,7 +375,7 @@ fn event_start(kind: &str, view: &View) -> Vec<u8> {
 
 fn write_changes(view: &View, range: &Range, sent_index: u64) -> Vec<u8> {
     let definition = &view.snapshot.catalogue.definition;
-    let mut prices = PriceLists::new(definition);
+    let mut prices = PriceLists::new(definition, rotunda_booking::command::Channel::Web, &[]);
     let event = AvailabilityEvent {
         as_of: as_of(view),
         slots: view
