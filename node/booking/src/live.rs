@@ -5,6 +5,7 @@
 use crate::catalogue::{ProductDefinition, ProductKind, VenueDefinition};
 use crate::codec::wire::Wire;
 use crate::outcome::{SlotStatus, SlotView};
+use crate::pricing::ChosenUnit;
 use crate::time::{ServiceDay, Timestamp};
 
 /// The current catalogue, with the same content as [`crate::query::Answer::Venue`].
@@ -55,7 +56,7 @@ pub fn bookable_until(product: &ProductDefinition, slot: &SlotView) -> Timestamp
     }
 }
 
-/// Whether a hold of these units (the id and quantity of each ticket type) in one slot would succeed now, assuming that
+/// Whether a hold of these units (each a [`ChosenUnit`] with its quantity) in one slot would succeed now, assuming that
 /// the visitor has the required claims. Mirrors the checks of `hold`, except for [`has_begun`]. Only an estimate: the
 /// hold itself decides.
 #[must_use]
@@ -64,19 +65,25 @@ pub fn fits(product: &ProductDefinition, party: &[(String, u32)], slot: &SlotVie
         return false;
     }
     let (mut units, mut places) = (0u64, 0u64);
-    for (slug, quantity) in party {
-        let Some(unit) = product.units.iter().find(|unit| unit.slug == *slug) else {
+    let chosen = party.iter().map(|(unit, quantity)| (ChosenUnit::parse(unit), quantity));
+    let party: Vec<(&str, u32)> = chosen.clone().map(|(unit, quantity)| (unit.id, *quantity)).collect();
+    for (ChosenUnit { id, choice, .. }, quantity) in chosen {
+        let Some(unit) = product.units.iter().find(|unit| unit.slug == id) else {
             return false;
         };
         let lacks_companion = !unit.accompanied_by.is_empty()
             && !party
                 .iter()
-                .any(|(other, quantity)| *quantity > 0 && unit.accompanied_by.contains(other));
+                .any(|(other, quantity)| *quantity > 0 && unit.accompanied_by.iter().any(|id| id == other));
         if lacks_companion || unit.max_quantity.is_some_and(|max| *quantity > max) {
             return false;
         }
+        let pax = choice.pax.unwrap_or(unit.pax);
+        if !unit.persons().contains(&pax) || unit.exceeded_allowance(&party).is_some() {
+            return false;
+        }
         units += u64::from(*quantity);
-        places += u64::from(*quantity) * u64::from(unit.pax);
+        places += u64::from(*quantity) * u64::from(pax);
     }
     let bounds = u64::from(product.min_units_per_booking)..=u64::from(product.max_units_per_booking);
     bounds.contains(&units) && units > 0 && places <= u64::from(slot.vacancies)

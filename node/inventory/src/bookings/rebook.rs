@@ -149,7 +149,9 @@ impl<'a> NewPlaces<'a> {
         };
         selection.check_pools(&mut pools, catalogue.definition.building_capacity)?;
         let present = present?;
-        let kept_prices = KeptPrices::of(catalogue, booking, &present, transaction.rules);
+        // A manager who moves one visitor does not take the group price from the others.
+        let group = if by.is_manager() { &booking.lines } else { &present };
+        let kept_prices = KeptPrices::of(catalogue, booking, group, transaction.rules);
         let lines = kept_prices.apply(present)?;
         must_differ(booking, &lines)?;
         if !by.is_staff() {

@@ -2,7 +2,7 @@
 //! venue. [`Leg`] decides each step by the leg's state alone, so a step can be repeated or arrive late.
 
 use rotunda_booking::catalogue::{BundleDefinition, VenueDefinition};
-use rotunda_booking::command::{HoldRequest, LineRequest};
+use rotunda_booking::command::{HoldRequest, LineRequest, Rules};
 use rotunda_booking::ids::{BookingId, VenueNo};
 use rotunda_booking::ledger::{Account, Reason};
 use rotunda_booking::money;
@@ -94,7 +94,7 @@ pub(super) fn hold_places(
     let catalogue = transaction.known_catalogue(venue)?;
     let definition = &catalogue.definition;
     let bundle = definition.checkout.bundles.iter().find(|known| known.slug == *bundle);
-    let (request, prices) = unbundle(definition, bundle, &places.hold)?;
+    let (request, prices) = unbundle(definition, bundle, &places.hold, transaction.rules)?;
     hold::hold_leg(
         transaction,
         venue,
@@ -111,6 +111,7 @@ fn unbundle(
     venue: &VenueDefinition,
     bundle: Option<&BundleDefinition>,
     hold: &HoldRequest,
+    rules: Rules,
 ) -> Result<(HoldRequest, Vec<i64>), Refusal> {
     let unknown = |detail: &str| Refusal::new(RefusalCode::UnknownBundle, detail);
     let bundle = bundle.ok_or_else(|| unknown("the venue does not take part in the bundle"))?;
@@ -135,7 +136,8 @@ fn unbundle(
             );
             return Err(Refusal::new(RefusalCode::UnknownProduct, detail));
         };
-        let unit = bundle.units.iter().find(|unit| unit.slug == line.unit).ok_or_else(|| {
+        let id = if rules >= Rules::V4 { line.unit_id() } else { &line.unit };
+        let unit = bundle.units.iter().find(|unit| unit.slug == id).ok_or_else(|| {
             let detail = format!(
                 "the bundle has no unit {}; see its units in the venue's catalogue",
                 line.unit
@@ -143,7 +145,7 @@ fn unbundle(
             Refusal::new(RefusalCode::UnknownUnit, detail)
         })?;
         lines.push(LineRequest {
-            unit: unit.units[leg].clone(),
+            unit: line.choice().of_unit(&unit.units[leg], None),
             ..line.clone()
         });
         prices.push(unit.shares[leg]);

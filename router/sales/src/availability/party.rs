@@ -1,6 +1,8 @@
-//! The parameter `units=adult:2,child:1`: a party of visitors who want to come together.
+//! The parameter `units=adult:2,child:1`: a party of visitors who want to come together. A quantity may be followed
+//! by the choices of a line: `family:1:pax=5,resident:2:amount=500`.
 
 use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::pricing::{Choice, ChosenUnit};
 use rotunda_front::call::invalid_parameter;
 use rotunda_front::problem::{Code, Problem};
 
@@ -10,7 +12,7 @@ const MAX_UNITS: usize = 16;
 /// Largest quantity of one unit: more than any booking may have.
 const MAX_QUANTITY: u32 = 10_000;
 
-/// Units with their quantities, sorted by name, so that the same party is the same cache key in whatever order the
+/// [`ChosenUnit`]s with their quantities, sorted by name, so that the same party is the same cache key in whatever order the
 /// caller wrote it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Party(Vec<(String, u32)>);
@@ -18,12 +20,9 @@ pub(super) struct Party(Vec<(String, u32)>);
 impl Party {
     pub(super) fn parse(text: &str) -> Result<Self, Problem> {
         let wrong = |detail: String| invalid_parameter("units", detail);
-        let mut units = Vec::new();
+        let mut units: Vec<(String, u32)> = Vec::new();
         for part in text.split(',') {
-            let unit = part.split_once(':').and_then(|(unit, quantity)| {
-                let quantity: u32 = quantity.parse().ok().filter(|n| (1..=MAX_QUANTITY).contains(n))?;
-                (!unit.is_empty()).then(|| (unit.to_owned(), quantity))
-            });
+            let unit = member(part);
             let shown: String = part.chars().take(40).collect();
             let unit = unit.ok_or_else(|| {
                 wrong(format!(
@@ -31,7 +30,10 @@ impl Party {
                      adult:2,child:1"
                 ))
             })?;
-            if units.iter().any(|(known, _)| *known == unit.0) {
+            if units
+                .iter()
+                .any(|(known, _)| ChosenUnit::parse(known).id == ChosenUnit::parse(&unit.0).id)
+            {
                 return Err(wrong(format!(
                     "the unit of `{shown}` occurs twice; add up the quantities"
                 )));
@@ -55,8 +57,9 @@ impl Party {
         if products().next().is_none() {
             return Ok(()); // Unknown product: the lookup of the product reports that.
         }
-        for (slug, _) in &self.0 {
-            if !products().any(|product| product.units.iter().any(|unit| unit.slug == *slug)) {
+        for (chosen, _) in &self.0 {
+            let slug = ChosenUnit::parse(chosen).id;
+            if !products().any(|product| product.units.iter().any(|unit| unit.slug == slug)) {
                 let detail =
                     format!("There is no unit `{slug}` here. GET /v1/venues/{{venue}}/products lists the units.");
                 return Err(Problem::new(Code::UnknownUnit, detail).issue("?units", "no such unit"));
@@ -68,6 +71,21 @@ impl Party {
     pub(super) fn into_units(self) -> Vec<(String, u32)> {
         self.0
     }
+}
+
+fn member(text: &str) -> Option<(String, u32)> {
+    let mut parts = text.split(':');
+    let id = parts.next().filter(|id| !id.is_empty() && !id.contains(';'))?;
+    let quantity = parts.next()?.parse().ok().filter(|n| (1..=MAX_QUANTITY).contains(n))?;
+    let mut choice = Choice::default();
+    for part in parts {
+        match part.split_once('=')? {
+            ("pax", pax) => choice.pax = Some(pax.parse().ok()?),
+            ("amount", amount) => choice.amount = Some(amount.parse().ok().filter(|amount| *amount >= 0)?),
+            _ => return None,
+        }
+    }
+    Some((choice.of_unit(id, None), quantity))
 }
 
 #[cfg(test)]
@@ -94,6 +112,10 @@ mod tests {
             "adult:1,adult:2",
             "adult:10001",
             "a:-1",
+            "a:1:2",
+            "a:1:pax=",
+            "a:1:amount=-1",
+            "a;pax=2:1",
         ] {
             assert!(Party::parse(wrong).is_err(), "{wrong}");
         }

@@ -142,14 +142,10 @@ async fn lines_moved_to(
     }
     let mut moved: Vec<LineRequest> = Vec::with_capacity(view.lines.len());
     for line in view.lines.into_iter().filter(|line| !line.cancelled) {
+        let line = line.moved_to(slot);
         match moved.iter_mut().find(|known| known.unit == line.unit) {
             Some(known) => known.quantity = known.quantity.saturating_add(line.quantity),
-            None => moved.push(LineRequest {
-                slot: slot.clone(),
-                unit: line.unit,
-                quantity: line.quantity,
-                claim: None,
-            }),
+            None => moved.push(line),
         }
     }
     Ok(moved)

@@ -322,11 +322,6 @@ async fn lines_moved_to(
         new.unwrap_or(old).clone()
     };
     let lines = view.lines.into_iter().filter(|line| !line.cancelled);
-    let moved = lines.map(|line| LineRequest {
-        slot: target(&line.slot),
-        unit: line.unit,
-        quantity: line.quantity,
-        claim: None,
-    });
+    let moved = lines.map(|line| line.moved_to(&target(&line.slot)));
     Ok(moved.collect())
 }

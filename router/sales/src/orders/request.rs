@@ -8,11 +8,13 @@ use rotunda_booking::goods::FIRST_LINE;
 use rotunda_booking::ids::SlotRef;
 use rotunda_booking::orders::{Contact, LegPlaces};
 use rotunda_booking::outcome::RefusalCode;
+use rotunda_booking::pricing::Choice;
 use rotunda_front::body;
 use rotunda_front::call::{Call, unavailable};
 use rotunda_front::idempotency::Fingerprint;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::RULES_V4;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -38,6 +40,10 @@ pub(crate) struct NewOrderRequest {
     #[serde(default)]
     #[schema(example = json!({ "adult": 2 }))]
     units: BTreeMap<String, u32>,
+    /// With `bundle`: the persons on each ticket, for those of `units` that have `max_pax` at all its museums.
+    #[serde(default)]
+    #[schema(example = json!({}))]
+    pax: BTreeMap<String, u32>,
     /// With `bundle`: a slot for each element of its `venues`, in the order of the bundle.
     #[serde(default)]
     #[schema(example = json!(["general@2027-01-15T10:00+00:00", "general@2027-01-15T14:00+00:00"]))]
@@ -140,7 +146,7 @@ impl WantedLeg {
                 RefusalCode::UnknownUnit
                 | RefusalCode::QuantityOutOfRange
                 | RefusalCode::NotAccompanied
-                | RefusalCode::ClaimRequired => unit_pointer(&self.places.hold.lines[line].unit),
+                | RefusalCode::ClaimRequired => unit_pointer(self.places.hold.lines[line].unit_id()),
                 _ => format!("/slots/{index}"),
             },
             None => String::new(),
@@ -157,6 +163,15 @@ fn unit_pointer(unit: &str) -> String {
 pub(super) async fn read(call: &Call, request: NewOrderRequest) -> Result<WantedOrder, Problem> {
     let channel: Channel = request.channel.into();
     check_channel(call, channel)?;
+    if !request.pax.is_empty() {
+        call.needs_for("The persons in `pax`", RULES_V4)?;
+        if request.pax.keys().any(|unit| !request.units.contains_key(unit)) {
+            return Err(body::invalid_field(
+                "/pax",
+                "name only `units` of the bundle here; a line has its own `pax`",
+            ));
+        }
+    }
     let mut legs = match &request.bundle {
         Some(bundle) => {
             if !request.lines.is_empty() || request.venue.is_some() {
@@ -309,7 +324,11 @@ async fn bundle_legs(
         let lines: Vec<LineRequest> = chosen
             .map(|(unit, quantity)| LineRequest {
                 slot: slot.clone(),
-                unit: unit.clone(),
+                unit: Choice {
+                    pax: request.pax.get(unit).copied(),
+                    amount: None,
+                }
+                .of_unit(unit, None),
                 quantity: *quantity,
                 claim: None,
             })

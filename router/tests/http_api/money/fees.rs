@@ -17,11 +17,6 @@ impl Museums {
             .await;
     }
 
-    /// A paid order at `harbour`.
-    pub(super) async fn paid_order(&self, lines: &[Value]) -> Value {
-        self.pay_online(&self.order("harbour", lines).await).await
-    }
-
     /// What an exchange of an order would cost.
     pub(super) async fn difference(&self, order: &Value, mut change: Value) -> i64 {
         change["dry_run"] = true.into();
@@ -173,7 +168,7 @@ async fn later_fee_is_credited_on_its_own_invoice_and_missing_in_a_replayed_hold
     assert_eq!(museums.in_drawer("harbour").await, 0);
     assert_eq!(send().await.ok(), held);
     let documents = museums.get(&format!("{}/documents", path(&held))).await;
-    let documents = documents["data"].as_array().unwrap();
+    let documents = documents["documents"].as_array().unwrap();
     let totals: Vec<i64> = documents
         .iter()
         .map(|document| units(&document["total"]).abs())

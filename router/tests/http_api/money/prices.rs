@@ -3,7 +3,7 @@
 use rotunda_protocol::version::ORDERS;
 use serde_json::{Value, json};
 
-use super::{BUYER, COUNTER, Museums, Reply, cash, eur, line, slot, units};
+use super::{ADMIN, BUYER, COUNTER, Museums, Reply, cash, eur, line, slot, units};
 
 fn with(mut line: Value, field: &str, value: impl Into<Value>) -> Value {
     line[field] = value.into();
@@ -228,6 +228,12 @@ async fn group_price_and_free_carer_do_not_outlast_their_group() {
     assert_eq!(
         museums.difference(&group, json!({ "lines": [line("adult", 1)] })).await,
         1_400 - 5_000
+    );
+    let one =
+        json!({ "reason": "late train", "slot": slot(11), "tickets": [group["tickets"][0]["id"]], "dry_run": true });
+    assert_eq!(
+        museums.step(ADMIN, &group, "rebook", one).await.ok()["difference"],
+        eur(400)
     );
     museums
         .step(COUNTER, &group, "cancel", json!({ "lines": [0] }))
