@@ -4,19 +4,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { GOODS, museum, network, ownDay, setUpShop } from './shop-support.js';
-import { Api } from './support/api.js';
 import { screenshot, until } from './support/index.js';
 
 const catalogue = network('lisbon', [museum('tides', { goods: GOODS })]);
-const { cluster, api, arrive, paidOrder, watchMoney } = await setUpShop({ catalogue, shards: 1 });
-const mailbox = new Api(cluster.mailboxUrl);
-
-/** Waits for the mail to this address whose subject matches, and returns it with its text. */
-async function mailTo(address, subject) {
-  const find = async () =>
-    (await mailbox.get(`/api/mails?to=${address}`)).mails.find((mail) => subject.test(mail.subject));
-  return mailbox.get(`/api/mails/${(await until(find, `the mail ${subject} arrives`)).id}`);
-}
+const { api, arrive, mailTo, paidOrder, watchMoney } = await setUpShop({ catalogue, shards: 1 });
 
 /** Refunds reach the provider after the page has answered. */
 function untilMoney(money, expected) {

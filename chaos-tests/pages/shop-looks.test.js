@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { network, setUpShop } from './shop-support.js';
-import { placeTourOrders, stallPayment, tour, tourMuseums } from './shop-tour.js';
+import { assertFits, placeTourOrders, stallPayment, tour, tourMuseums } from './shop-tour.js';
 import { checkAccessibility, screenshot, until } from './support/index.js';
 
 const MARKUP = `</title></textarea>"'><script>hacked=1</script><img data-evil src=x> &amp; { $x } $& \ufffc,;\\`;
@@ -26,29 +26,6 @@ function catalogue(name) {
 
 const shop = await setUpShop({ catalogue: catalogue() });
 const { api, arrive } = shop;
-
-/** Asserts that nothing needs sideways scrolling, and that no text runs out of the screen or out of its cell. */
-async function assertFits(page) {
-  const overflows = await page.evaluate(() => {
-    const { scrollWidth, clientWidth } = document.documentElement;
-    const found = scrollWidth > clientWidth ? [`the page is ${scrollWidth} px wide`] : [];
-    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-    for (const range = new Range(); texts.nextNode();) {
-      const parent = texts.currentNode.parentElement;
-      const isForScreenReaders = parent.closest('.unseen') || getComputedStyle(parent).clipPath !== 'none';
-      if (isForScreenReaders || !parent.checkVisibility()) continue;
-      range.selectNode(texts.currentNode);
-      const text = range.getBoundingClientRect();
-      // The row of tickets scrolls by itself.
-      const box = parent.closest('td, th, button, .ticket, .times label, body').getBoundingClientRect();
-      if (text.width > 0 && (text.left < box.left - 1 || text.right > box.right + 1)) {
-        found.push(`<${parent.localName}> ${texts.currentNode.data.slice(0, 20)}`);
-      }
-    }
-    return [...new Set(found)];
-  });
-  if (overflows.length > 0) throw new Error(`too wide: ${overflows.join('; ')}`);
-}
 
 /** Asserts that no hostile text has become markup, or has turned the words around it. */
 async function assertOnlyText(page) {

@@ -340,6 +340,14 @@ export async function setUpShop(options) {
       }, 'the order is paid');
     },
 
+    /** Waits for the mail to this address whose subject matches, and returns it with its text. */
+    async mailTo(address, subject) {
+      const mailbox = new Api(cluster.mailboxUrl);
+      const find = async () =>
+        (await mailbox.get(`/api/mails?to=${address}`)).mails.find((mail) => subject.test(mail.subject));
+      return mailbox.get(`/api/mails/${(await until(find, `the mail ${subject} arrives`)).id}`);
+    },
+
     /** The statuses of the holds and sales of a day. */
     async bookingsOn(day, venue = 'tides') {
       return (await api.get(`/v1/venues/${venue}/bookings?day=${day}`)).data.map(({ status }) => status);

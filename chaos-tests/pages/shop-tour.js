@@ -158,3 +158,26 @@ export async function tour(visitor, orders, { lang, typed = 'nothing' }, inspect
   }
   return faults;
 }
+
+/** Asserts that nothing needs sideways scrolling, and that no text runs out of the screen or out of its cell. */
+export async function assertFits(page) {
+  const overflows = await page.evaluate(() => {
+    const { scrollWidth, clientWidth } = document.documentElement;
+    const found = scrollWidth > clientWidth ? [`the page is ${scrollWidth} px wide`] : [];
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    for (const range = new Range(); texts.nextNode();) {
+      const parent = texts.currentNode.parentElement;
+      const isForScreenReaders = parent.closest('.unseen') || getComputedStyle(parent).clipPath !== 'none';
+      if (isForScreenReaders || !parent.checkVisibility()) continue;
+      range.selectNode(texts.currentNode);
+      const text = range.getBoundingClientRect();
+      // The row of tickets scrolls by itself.
+      const box = parent.closest('td, th, button, .ticket, .times label, body').getBoundingClientRect();
+      if (text.width > 0 && (text.left < box.left - 1 || text.right > box.right + 1)) {
+        found.push(`<${parent.localName}> ${texts.currentNode.data.slice(0, 20)}`);
+      }
+    }
+    return [...new Set(found)];
+  });
+  if (overflows.length > 0) throw new Error(`too wide: ${overflows.join('; ')}`);
+}

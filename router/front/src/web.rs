@@ -71,6 +71,10 @@ struct InProcess {
 }
 
 impl Api for InProcess {
+    fn now(&self) -> jiff::Timestamp {
+        jiff::Timestamp::from_millisecond(self.app.state().backend.now().0).unwrap_or_default()
+    }
+
     fn call(&self, mut request: http::Request<Bytes>) -> BoxFuture<'_, http::Response<Bytes>> {
         request.headers_mut().extend(self.headers.clone());
         let answering = async move {

@@ -7,6 +7,7 @@ mod language;
 pub mod terms;
 mod texts;
 mod units;
+mod validity;
 
 /// For [`t!`].
 #[doc(hidden)]
@@ -15,3 +16,4 @@ pub use fluent_bundle::FluentArgs;
 pub use self::formats::Currency;
 pub use self::language::{LANGUAGES, Language};
 pub use self::units::UnitNaming;
+pub use self::validity::PassValidity;

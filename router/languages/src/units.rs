@@ -40,6 +40,12 @@ impl Language {
         }
     }
 
+    /// `2 families, 8 people`, from the text of [`Self::unit_counter`]. `pax` is missing unless the buyer has chosen it.
+    pub fn with_people(&self, tickets: String, quantity: u32, pax: Option<u32>) -> String {
+        let people = pax.map(|pax| t!(self, "people-count", count = pax.saturating_mul(quantity)).into_owned());
+        self.list(std::iter::once(tickets).chain(people))
+    }
+
     /// A function that writes numbers of a unit: `2 adults`, or `2 × Night owl` with a name of the catalogue.
     pub fn unit_counter(&self, unit: UnitNaming<'_>) -> impl Fn(u32) -> Cow<'static, str> {
         let own = self.own_word(unit).map(|word| format!("count-{word}"));

@@ -1,6 +1,8 @@
 //! Tests how the router serves web pages: addresses, caching, policies, quotas, and wrong requests. Purchases are
 //! tested in a browser, in `chaos-tests/pages`.
 
+mod rules;
+
 use rotunda_front::access::RouteClass;
 use rotunda_front::limits::rate_limit::LimitSetting;
 use rotunda_router::config::Config;

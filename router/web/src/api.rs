@@ -17,6 +17,9 @@ use crate::cache::Cache;
 
 /// The public HTTP API, as the visitor who requested a page would reach it.
 pub trait Api: Sync {
+    /// The time by the clock with which the API decides what is on sale.
+    fn now(&self) -> jiff::Timestamp;
+
     /// Sends a request, and returns the response with its whole body.
     fn call(&self, request: Request<Bytes>) -> BoxFuture<'_, Response<Bytes>>;
 }

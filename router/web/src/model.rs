@@ -1,5 +1,8 @@
 //! The responses of the HTTP API, as far as pages read them. `router/openapi.json` describes the fields.
 
+mod order;
+mod rules;
+
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::str::FromStr;
@@ -12,12 +15,8 @@ use rotunda_languages::Currency;
 use rotunda_languages::terms::Rule;
 use serde::{Deserialize, Deserializer};
 
-#[derive(Debug, Deserialize)]
-pub(crate) struct FeeLine {
-    pub(crate) total: Money,
-    #[serde(default)]
-    pub(crate) cancelled: bool,
-}
+pub(crate) use self::order::*;
+pub(crate) use self::rules::{Channels, Door, Fee, FeeLine, Per, PriceRule, SoldPass, WEB};
 
 /// A value that the API writes as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -153,10 +152,17 @@ pub(crate) struct Product {
     pub(crate) min_units_per_booking: u32,
     pub(crate) max_units_per_booking: u32,
     pub(crate) units: Vec<Unit>,
-    /// Pages only ask whether there are any. Slots have the resulting prices.
-    price_rules: Vec<serde::de::IgnoredAny>,
+    channels: Channels,
+    /// The places that only one channel sells.
+    pub(crate) keep: BTreeMap<String, u32>,
+    pub(crate) min_notice_hours: Option<u32>,
+    /// Pages only ask whether there are batches. Days have the resulting times.
+    pub(crate) release: Vec<serde::de::IgnoredAny>,
+    price_rules: Vec<PriceRule>,
+    pub(crate) fees: Vec<Fee>,
     pub(crate) refund: Option<Rule>,
     pub(crate) change: Option<Rule>,
+    pub(crate) doors: Vec<Door>,
 }
 
 impl Product {
@@ -165,8 +171,14 @@ impl Product {
         self.names.is_some() || !self.questions.is_empty()
     }
 
-    pub(crate) fn has_price_rules(&self) -> bool {
-        !self.price_rules.is_empty()
+    /// The units that a channel sells.
+    pub(crate) fn units_in(&self, channel: &str) -> impl Iterator<Item = &Unit> {
+        let units = self.units.iter();
+        units.filter(move |unit| self.channels.allow(channel) && unit.channels.allow(channel))
+    }
+
+    pub(crate) fn price_rules_in(&self, channel: &str) -> impl Iterator<Item = &PriceRule> {
+        self.price_rules.iter().filter(move |rule| rule.channels.allow(channel))
     }
 
     /// Whether a ticket is for a whole day, not for a time.
@@ -185,7 +197,12 @@ pub(crate) struct Unit {
     #[serde(rename = "type")]
     pub(crate) kind: String,
     pub(crate) price: Money,
+    pub(crate) suggested_price: Option<Money>,
+    pub(crate) channels: Channels,
     pub(crate) pax: u32,
+    pub(crate) max_pax: Option<u32>,
+    /// How many of this unit each ticket of another one allows.
+    pub(crate) max_per: BTreeMap<String, f64>,
     pub(crate) min_age: Option<u32>,
     pub(crate) max_age: Option<u32>,
     pub(crate) accompanied_by: Vec<String>,
@@ -215,6 +232,27 @@ pub(crate) struct Good {
     pub(crate) max_quantity: u32,
     pub(crate) online: bool,
     pub(crate) valid_months: Option<u32>,
+    stock: Option<u32>,
+    stock_per_day: Option<u32>,
+    dates: Vec<String>,
+    /// Only in the response for a day, as is `on_sale`.
+    pub(crate) left: Option<u32>,
+    pub(crate) on_sale: Option<bool>,
+    /// This field and the following ones describe a pass.
+    pub(crate) venues: Vec<String>,
+    pub(crate) products: Vec<String>,
+    pub(crate) days: u16,
+    pub(crate) use_within_days: u16,
+    pub(crate) valid_from: String,
+    pub(crate) entries: String,
+    pub(crate) id_required: bool,
+}
+
+impl Good {
+    /// Whether only the response for a day says if it can be bought.
+    pub(crate) fn is_limited(&self) -> bool {
+        self.stock.is_some() || self.stock_per_day.is_some() || !self.dates.is_empty()
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
@@ -224,6 +262,7 @@ pub(crate) enum GoodKind {
     Item,
     Donation,
     GiftCard,
+    Pass,
 }
 
 #[derive(Debug, Deserialize)]
@@ -238,6 +277,9 @@ pub(crate) struct Bundle {
     pub(crate) can_be_ordered: bool,
     pub(crate) venues: Vec<BundleVenue>,
     pub(crate) units: Vec<BundleUnit>,
+    pub(crate) within_days: Option<u32>,
+    /// The days on which the earliest visit can be; `None` for all.
+    pub(crate) coming_dates: Option<Vec<Parsed<Date>>>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -280,6 +322,17 @@ pub(crate) struct Days {
 pub(crate) struct Day {
     pub(crate) day: Parsed<Date>,
     pub(crate) status: Status,
+    /// When the day's next batch of places is released.
+    pub(crate) on_sale_at: Option<Parsed<Moment>>,
+}
+
+impl Day {
+    /// When the first batch is released, if the day waits for it.
+    pub(crate) fn sale_begins(&self) -> Option<Moment> {
+        self.on_sale_at
+            .filter(|_| self.status == Status::NotOnSale)
+            .map(|at| at.0)
+    }
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -304,194 +357,4 @@ pub(crate) struct Slot {
 pub(crate) struct UnitPrice {
     pub(crate) unit: String,
     pub(crate) price: Money,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum OrderStatus {
-    Open,
-    Lapsed,
-    Pinning,
-    Capturing,
-    Committed,
-    Done,
-    Aborting,
-    Aborted,
-    Cancelled,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Order {
-    pub(crate) id: String,
-    pub(crate) reference: String,
-    pub(crate) status: OrderStatus,
-    pub(crate) bundle: Option<String>,
-    #[serde(default)]
-    pub(crate) units: BTreeMap<String, u32>,
-    pub(crate) total: Money,
-    #[serde(default)]
-    pub(crate) tax: Money,
-    pub(crate) expires_at: Option<Parsed<Moment>>,
-    #[serde(default)]
-    pub(crate) expires_in: u32,
-    #[serde(default)]
-    pub(crate) hold_seconds: u32,
-    #[serde(default)]
-    pub(crate) extensions_left: u32,
-    #[serde(default)]
-    pub(crate) has_contact: bool,
-    /// Whether the buyer has paid, and the money has not arrived yet. Only a confirmation reports it.
-    #[serde(default)]
-    pub(crate) payment_processing: bool,
-    pub(crate) legs: Vec<Leg>,
-    #[serde(default)]
-    pub(crate) goods: Vec<GoodLine>,
-    #[serde(default)]
-    pub(crate) fees: Vec<FeeLine>,
-    #[serde(default)]
-    pub(crate) payments: Vec<Payment>,
-    /// What is left to pay, if the order has a gift card or a promo code.
-    pub(crate) due: Option<Money>,
-    pub(crate) discount: Option<Discount>,
-    #[serde(default)]
-    pub(crate) gift_cards: Vec<GiftCardPayment>,
-    pub(crate) counter_payment: Option<CounterPayment>,
-    pub(crate) exchange: Option<Exchange>,
-    #[serde(default)]
-    pub(crate) refunds: Vec<Refund>,
-    pub(crate) refund_terms: Option<RefundTerms>,
-    #[serde(default)]
-    pub(crate) tickets: Vec<Ticket>,
-}
-
-impl Order {
-    /// Whether the order has a promo code or a gift card.
-    pub(crate) fn has_codes(&self) -> bool {
-        self.discount.is_some() || !self.gift_cards.is_empty()
-    }
-
-    /// What is left to pay of an open order, in minor units.
-    pub(crate) fn due(&self) -> i64 {
-        self.due.as_ref().unwrap_or(&self.total).amount
-    }
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Discount {
-    pub(crate) code: String,
-    pub(crate) amount: Money,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct GiftCardPayment {
-    pub(crate) last4: String,
-    pub(crate) amount: Money,
-    pub(crate) returned: Money,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct CounterPayment {
-    pub(crate) owed: Money,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Leg {
-    pub(crate) venue: String,
-    #[serde(default)]
-    pub(crate) items: Vec<Item>,
-    #[serde(default)]
-    pub(crate) terms: Vec<BookedTerms>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct BookedTerms {
-    pub(crate) product: String,
-    pub(crate) refund: Option<Rule>,
-    pub(crate) change: Option<Rule>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Item {
-    /// The number by which a cancellation names this item.
-    pub(crate) line: u16,
-    pub(crate) slot: String,
-    pub(crate) product: String,
-    pub(crate) starts_at: Parsed<Moment>,
-    pub(crate) unit: String,
-    pub(crate) quantity: u32,
-    pub(crate) total: Money,
-    pub(crate) tax: Money,
-    #[serde(default)]
-    pub(crate) cancelled: bool,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct GoodLine {
-    /// The number by which a cancellation names this good.
-    pub(crate) line: u16,
-    pub(crate) good: String,
-    pub(crate) name: String,
-    pub(crate) kind: GoodKind,
-    pub(crate) quantity: u32,
-    pub(crate) unit_price: Money,
-    pub(crate) total: Money,
-    pub(crate) tax: Money,
-    pub(crate) cancelled: bool,
-    pub(crate) gift_card: Option<String>,
-    /// When the gift card ends. Only the order's page looks it up.
-    #[serde(skip)]
-    pub(crate) ends: Option<Timestamp>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Payment {
-    pub(crate) status: String,
-    pub(crate) redirect_url: Option<String>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Exchange {
-    pub(crate) status: String,
-    pub(crate) due: Money,
-    pub(crate) expires_at: Parsed<Moment>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Refund {
-    pub(crate) amount: Money,
-    pub(crate) status: String,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct RefundTerms {
-    /// The items that can still be cancelled.
-    pub(crate) lines: Vec<u16>,
-    /// The museums whose places can still be cancelled or changed.
-    pub(crate) venues: Vec<String>,
-    pub(crate) until: Parsed<Moment>,
-    pub(crate) amount: Money,
-    pub(crate) fee: Option<Money>,
-    /// `None` if the order has no terms.
-    pub(crate) changes: Option<Vec<ChangeTerms>>,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct ChangeTerms {
-    pub(crate) venue: String,
-}
-
-#[derive(Debug, Deserialize)]
-pub(crate) struct Ticket {
-    pub(crate) id: String,
-    pub(crate) venue: String,
-    pub(crate) slot: String,
-    pub(crate) unit: String,
-    pub(crate) status: String,
-    pub(crate) qr: Option<String>,
-}
-
-/// A response of which a page needs only the id of the order.
-#[derive(Debug, Deserialize)]
-pub(crate) struct OrderId {
-    pub(crate) id: String,
 }

@@ -17,6 +17,8 @@ pub(crate) enum Page {
     Review,
     GiftCardForm,
     BuyGiftCard,
+    PassForm,
+    BuyPass,
     Lookup,
     FindOrder,
     /// Where the payment provider sends the buyer.
@@ -84,7 +86,7 @@ const fn post(path: &'static str, page: Page) -> Template {
 }
 
 /// All routes. The first one that matches applies.
-pub static ROUTES: [Template; 42] = [
+pub static ROUTES: [Template; 44] = [
     get("/", Target::Root),
     get("/shop", Target::Root),
     page("/shop/{lang}", Page::Home),
@@ -104,6 +106,8 @@ pub static ROUTES: [Template; 42] = [
     page("/order/{lang}/new", Page::Review),
     page("/order/{lang}/gift-card/{venue}/{good}", Page::GiftCardForm),
     post("/order/{lang}/gift-card/{venue}/{good}", Page::BuyGiftCard),
+    page("/order/{lang}/pass/{venue}/{good}", Page::PassForm),
+    post("/order/{lang}/pass/{venue}/{good}", Page::BuyPass),
     page("/order/{lang}/return/{code}", Page::Return),
     page("/order/{lang}/{order}", Page::Order),
     post("/order/{lang}/{order}/pay", Page::Pay),

@@ -5,8 +5,11 @@
 //! also when the API refuses them, so that reloading and the back button repeat nothing.
 
 mod amount;
+mod choices;
+mod conditions;
 mod extras;
 mod failure;
+mod fees;
 mod form;
 mod gift_card;
 mod hold;
@@ -17,13 +20,16 @@ mod museum;
 mod offer;
 mod opening;
 mod order;
+mod passes;
 mod people;
 mod plate;
 mod prices;
+mod release;
 mod schedule;
 mod selection;
 mod times;
 mod visit;
+mod window;
 
 use http::header::{ACCEPT_LANGUAGE, VARY};
 use http::{HeaderMap, StatusCode};
@@ -46,6 +52,8 @@ pub(crate) async fn answer(visit: &Visit<'_>) -> Response {
         Page::Review => hold::review(visit).await,
         Page::GiftCardForm => gift_card::show(visit).await,
         Page::BuyGiftCard => gift_card::buy(visit).await,
+        Page::PassForm => passes::show(visit).await,
+        Page::BuyPass => passes::buy(visit).await,
         Page::Lookup => Ok(order::lookup::show(visit).await),
         Page::FindOrder => order::lookup::find(visit).await,
         Page::Return => order::lookup::return_from_payment(visit).await,

@@ -158,6 +158,116 @@ prices-vary = يختلف السعر حسب اليوم والوقت. يظهر ع�
 price-changed = تغيّر السعر للتو من { $before } إلى { $now }. لم يُحجز شيء ولم يُخصم أي مبلغ. يمكنك المتابعة بالسعر الجديد أو اختيار وقت آخر.
 check-order = راجع طلبك
 
+## Where and when tickets are sold
+
+not-online = لا تُباع عبر الإنترنت
+only-at-museum = تُباع في المتحف فقط.
+only-by-phone = تُباع عبر الهاتف فقط.
+only-by-partners = تُباع لدى شركاء المتحف فقط.
+units-at-museum = تُباع في المتحف فقط: { $units }.
+kept-at-museum = يحتفظ المتحف ببعض التذاكر لشباك التذاكر، وقد تكون نفدت أيضًا.
+channel-refused = أحد أنواع هذه التذاكر لا يُباع عبر الإنترنت. راجع اختيارك. لم يُخصم أي مبلغ.
+notice-hours =
+    { $count ->
+        [one] احجز قبل الموعد بما لا يقل عن ساعة واحدة.
+        [two] احجز قبل الموعد بما لا يقل عن ساعتين.
+        [few] احجز قبل الموعد بما لا يقل عن { $count } ساعات.
+        [many] احجز قبل الموعد بما لا يقل عن { $count } ساعة.
+       *[other] احجز قبل الموعد بما لا يقل عن { $count } ساعة.
+    }
+notice-days =
+    { $count ->
+        [one] احجز قبل الموعد بما لا يقل عن يوم واحد.
+        [two] احجز قبل الموعد بما لا يقل عن يومين.
+        [few] احجز قبل الموعد بما لا يقل عن { $count } أيام.
+        [many] احجز قبل الموعد بما لا يقل عن { $count } يومًا.
+       *[other] احجز قبل الموعد بما لا يقل عن { $count } يوم.
+    }
+notice-refused = فات أوان حجز هذا الوقت. اختر وقتًا لاحقًا.
+days-on-sale = { $days }: يبدأ البيع يوم { $when }.
+more-on-sale = تُطرح تذاكر إضافية لهذا اليوم يوم { $when } بتوقيت { $city }.
+good-sold-out = نفدت الكمية
+good-other-days = لا يُباع في هذا اليوم
+good-dropped = { $good }: { $why }. أزلناه من اختيارك.
+good-short = { $good }: بقي { $count } فقط.
+
+## Fees, groups, families, carers, and prices that the visitor names
+
+fees-included = يشمل رسومًا قدرها { $amount }.
+fee-per-ticket = { $fee }: { $amount } لكل تذكرة، ضمن الأسعار.
+fee-per-order = { $fee }: { $amount } لكل طلب، ضمن المجموع.
+plus-fees = تُضاف رسوم قدرها { $amount }
+group-price =
+    { $count ->
+        [one] سعر المجموعات ابتداءً من تذكرة واحدة
+        [two] سعر المجموعات ابتداءً من تذكرتين
+        [few] سعر المجموعات ابتداءً من { $count } تذاكر
+        [many] سعر المجموعات ابتداءً من { $count } تذكرة
+       *[other] سعر المجموعات ابتداءً من { $count } تذكرة
+    }
+prices-of-party = يعرض كل وقت سعر جميع تذاكرك.
+persons-range = عدد الأشخاص من { $min } إلى { $max }
+people-count =
+    { $count ->
+        [one] شخص واحد
+        [two] شخصان
+        [few] { $count } أشخاص
+        [many] { $count } شخصًا
+       *[other] { $count } شخص
+    }
+pax-label = { $unit }: عدد الأشخاص لكل تذكرة
+pax-wrong = { $unit }: اختر عدد الأشخاص لكل تذكرة من { $min } إلى { $max }.
+up-to-per = حتى { $count } مقابل { $others }
+too-many-per = { $unit }: { $rule }. العدد المسموح به مع تذاكرك الأخرى: { $max }.
+price-suggested = المقترح { $price }
+own-price-label = { $unit }: ادفع ما تشاء لكل تذكرة، ابتداءً من { $min }
+own-price-wrong = { $unit }: أدخل سعرًا لا يقل عن { $min }.
+own-price-refused = لا يمكن للمتحف قبول السعر الذي أدخلته. أدخل سعرًا آخر.
+
+## Bundles, doors, passes and undated tickets
+
+visit-count =
+    { $count ->
+        [one] زيارة واحدة
+        [two] زيارتان
+        [few] { $count } زيارات
+        [many] { $count } زيارة
+       *[other] { $count } زيارة
+    }
+day-for = اليوم: { $product }
+time-for = الوقت: { $product }
+bundle-within =
+    { $count ->
+        [one] تتم جميع الزيارات في اليوم نفسه.
+        [two] تتم جميع الزيارات خلال يومين متتاليين.
+        [few] تتم جميع الزيارات خلال { $count } أيام متتالية.
+        [many] تتم جميع الزيارات خلال { $count } يومًا متتاليًا.
+       *[other] تتم جميع الزيارات خلال { $count } يوم متتالٍ.
+    }
+bundle-dates = الزيارة الأولى متاحة فقط في أيام محددة يعرضها التقويم.
+bundle-refused = لا تسمح هذه التذكرة بهذه الأيام. اختر يومًا آخر.
+door-when = { $door }: { $when }
+pass-days =
+    { $count ->
+        [one] يوم واحد تختاره
+        [two] يومان متتاليان من أول زيارة
+        [few] { $count } أيام متتالية من أول زيارة
+        [many] { $count } يومًا متتاليًا من أول زيارة
+       *[other] { $count } يوم متتالٍ من أول زيارة
+    }
+pass-on = صالح يوم { $day }
+pass-span = صالح من { $first } إلى { $last }
+pass-use-by = أول استخدام في موعد أقصاه { $day }.
+pass-once = زيارة واحدة.
+pass-once-each = زيارة واحدة لكل متحف.
+pass-daily = زيارة واحدة في اليوم.
+pass-daily-each = زيارة واحدة في اليوم لكل متحف.
+pass-museums = صالح في: { $museums }.
+pass-museums-online = تذكر صفحة حجزك أسماء المتاحف.
+pass-products = فقط لما يلي: { $products }.
+pass-proof = أحضر ما يثبت أحقيتك.
+pass-expired = منتهي الصلاحية
+
 ## States of days and times. A cell has room for about seven letters.
 
 few = قليل

@@ -113,6 +113,83 @@ prices-vary = Der Preis hängt von Tag und Uhrzeit ab. Bei jeder Uhrzeit steht d
 price-changed = Der Preis hat sich soeben von { $before } auf { $now } geändert. Es wurde nichts reserviert und nichts abgebucht. Sie können zum neuen Preis fortfahren oder eine andere Uhrzeit wählen.
 check-order = Prüfen Sie Ihre Bestellung
 
+## Where and when tickets are sold
+
+not-online = Nicht online erhältlich
+only-at-museum = Nur im Museum erhältlich.
+only-by-phone = Nur telefonisch erhältlich.
+only-by-partners = Nur bei Partnern des Museums erhältlich.
+units-at-museum = Nur im Museum erhältlich: { $units }.
+kept-at-museum = Das Museum hält einige Tickets für die Kasse zurück. Auch sie können ausverkauft sein.
+channel-refused = Eine dieser Ticketarten ist nicht online erhältlich. Bitte prüfen Sie Ihre Auswahl. Es wurde nichts abgebucht.
+notice-hours =
+    { $count ->
+        [one] Buchen Sie mindestens 1 Stunde im Voraus.
+       *[other] Buchen Sie mindestens { $count } Stunden im Voraus.
+    }
+notice-days = Buchen Sie mindestens { $count } Tage im Voraus.
+notice-refused = Für diesen Termin ist die Buchungsfrist vorbei. Wählen Sie einen späteren.
+days-on-sale = { $days }: erhältlich ab { $when }.
+more-on-sale = Weitere Tickets für diesen Tag gibt es ab { $when } (Ortszeit { $city }).
+good-sold-out = ausverkauft
+good-other-days = an diesem Tag nicht erhältlich
+good-dropped = { $good }: { $why }. Wir haben es aus Ihrer Auswahl entfernt.
+good-short = { $good }: nur noch { $count } verfügbar.
+
+## Fees, groups, families, carers, and prices that the visitor names
+
+fees-included = Inklusive { $amount } Gebühren.
+fee-per-ticket = { $fee }: { $amount } pro Ticket, in den Preisen enthalten.
+fee-per-order = { $fee }: { $amount } pro Bestellung, in der Summe enthalten.
+plus-fees = zuzüglich { $amount } Gebühren
+group-price = Gruppenpreis ab { $count } Tickets
+prices-of-party = Jede Uhrzeit zeigt den Preis für alle Ihre Tickets.
+persons-range = Für { $min } bis { $max } Personen
+people-count =
+    { $count ->
+        [one] 1 Person
+       *[other] { $count } Personen
+    }
+pax-label = { $unit }: Personen pro Ticket
+pax-wrong = { $unit }: Wählen Sie { $min } bis { $max } Personen pro Ticket.
+up-to-per = bis zu { $count } je { $others }
+too-many-per = { $unit }: { $rule }. Ihre anderen Tickets erlauben { $max }.
+price-suggested = empfohlen: { $price }
+own-price-label = { $unit }: Ihr Wunschpreis pro Ticket, ab { $min }
+own-price-wrong = { $unit }: Geben Sie einen Preis von mindestens { $min } ein.
+own-price-refused = Das Museum kann den eingegebenen Preis nicht annehmen. Geben Sie einen anderen ein.
+
+## Bundles, doors, passes and undated tickets
+
+visit-count = { $count } Besuche
+day-for = Tag: { $product }
+time-for = Uhrzeit: { $product }
+bundle-within =
+    { $count ->
+        [one] Alle Besuche finden am selben Tag statt.
+       *[other] Alle Besuche finden innerhalb von { $count } aufeinanderfolgenden Tagen statt.
+    }
+bundle-dates = Der erste Besuch ist nur an bestimmten Tagen möglich; der Kalender zeigt sie.
+bundle-refused = Dieses Ticket erlaubt diese Tage nicht. Wählen Sie einen anderen Tag.
+door-when = { $door }: { $when }
+pass-days =
+    { $count ->
+        [one] Ein Tag Ihrer Wahl
+       *[other] { $count } Tage in Folge ab dem ersten Besuch
+    }
+pass-on = Gültig am { $day }
+pass-span = Gültig vom { $first } bis { $last }
+pass-use-by = Erste Nutzung spätestens am { $day }.
+pass-once = Ein Besuch.
+pass-once-each = Ein Besuch pro Museum.
+pass-daily = Ein Besuch pro Tag.
+pass-daily-each = Ein Besuch pro Tag und Museum.
+pass-museums = Gültig in: { $museums }.
+pass-museums-online = Die Seite Ihrer Buchung nennt die Museen.
+pass-products = Nur für: { $products }.
+pass-proof = Bringen Sie einen Nachweis Ihrer Berechtigung mit.
+pass-expired = abgelaufen
+
 ## States of days and times. A cell has room for about seven letters.
 
 few = wenige

@@ -111,6 +111,83 @@ prices-vary = The price depends on day and time. Each time shows the price for a
 price-changed = The price has just changed from { $before } to { $now }. Nothing is held and nothing was charged. You can go on at the new price, or choose another time.
 check-order = Check your order
 
+## Where and when tickets are sold
+
+not-online = Not sold online
+only-at-museum = Sold only at the museum.
+only-by-phone = Sold only by phone.
+only-by-partners = Sold only by the museum's partners.
+units-at-museum = Sold only at the museum: { $units }.
+kept-at-museum = The museum keeps some tickets for its counter. They may be sold out too.
+channel-refused = One of these ticket types is not sold online. Please check your choice. Nothing was charged.
+notice-hours =
+    { $count ->
+        [one] Book at least 1 hour ahead.
+       *[other] Book at least { $count } hours ahead.
+    }
+notice-days = Book at least { $count } days ahead.
+notice-refused = It is too late to book this time. Choose a later one.
+days-on-sale = { $days }: on sale from { $when }.
+more-on-sale = More tickets for this day go on sale on { $when }, local time in { $city }.
+good-sold-out = sold out
+good-other-days = not sold on this day
+good-dropped = { $good }: { $why }. It was taken out of your choice.
+good-short = { $good }: only { $count } left.
+
+## Fees, groups, families, carers, and prices that the visitor names
+
+fees-included = Includes { $amount } in fees.
+fee-per-ticket = { $fee }: { $amount } per ticket, included in the prices.
+fee-per-order = { $fee }: { $amount } per order, included in the total.
+plus-fees = plus { $amount } in fees
+group-price = group price from { $count } tickets
+prices-of-party = Each time shows the price for all your tickets.
+persons-range = For { $min } to { $max } people
+people-count =
+    { $count ->
+        [one] 1 person
+       *[other] { $count } people
+    }
+pax-label = { $unit }: people per ticket
+pax-wrong = { $unit }: choose { $min } to { $max } people per ticket.
+up-to-per = up to { $count } for { $others }
+too-many-per = { $unit }: { $rule }. Your other tickets allow { $max }.
+price-suggested = suggested { $price }
+own-price-label = { $unit }: pay what you wish per ticket, from { $min }
+own-price-wrong = { $unit }: enter a price of at least { $min }.
+own-price-refused = The museum cannot take the price that you entered. Enter another one.
+
+## Bundles, doors, passes and undated tickets
+
+visit-count = { $count } visits
+day-for = Day: { $product }
+time-for = Time: { $product }
+bundle-within =
+    { $count ->
+        [one] All visits are on the same day.
+       *[other] All visits are within { $count } consecutive days.
+    }
+bundle-dates = The first visit is possible only on certain days, which the calendar shows.
+bundle-refused = This ticket does not allow these days. Choose another day.
+door-when = { $door }: { $when }
+pass-days =
+    { $count ->
+        [one] One day of your choice
+       *[other] { $count } consecutive days from your first visit
+    }
+pass-on = Valid on { $day }
+pass-span = Valid from { $first } to { $last }
+pass-use-by = First use by { $day }.
+pass-once = One visit.
+pass-once-each = One visit to each museum.
+pass-daily = One visit a day.
+pass-daily-each = One visit a day to each museum.
+pass-museums = Valid at: { $museums }.
+pass-museums-online = The page of your booking names the museums.
+pass-products = Only for: { $products }.
+pass-proof = Bring proof that you may use it.
+pass-expired = expired
+
 ## States of days and times. A cell has room for about seven letters.
 
 few = few

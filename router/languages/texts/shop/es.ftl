@@ -113,6 +113,87 @@ prices-vary = El precio depende del día y de la hora. Cada hora muestra el prec
 price-changed = El precio acaba de cambiar de { $before } a { $now }. No se ha reservado ni cobrado nada. Puede continuar con el nuevo precio o elegir otra hora.
 check-order = Revise su pedido
 
+## Where and when tickets are sold
+
+not-online = No se vende en línea
+only-at-museum = Solo se vende en el museo.
+only-by-phone = Solo se vende por teléfono.
+only-by-partners = Solo se vende a través de los colaboradores del museo.
+units-at-museum = Solo se vende en el museo: { $units }.
+kept-at-museum = El museo reserva algunas entradas para la taquilla. También pueden estar agotadas.
+channel-refused = Uno de estos tipos de entrada no se vende en línea. Revise su selección. No se ha cobrado nada.
+notice-hours =
+    { $count ->
+        [one] Reserve con al menos 1 hora de antelación.
+       *[other] Reserve con al menos { $count } horas de antelación.
+    }
+notice-days = Reserve con al menos { $count } días de antelación.
+notice-refused = Ya es tarde para reservar esta hora. Elija una posterior.
+days-on-sale = { $days }: a la venta a partir del { $when }.
+more-on-sale = Habrá más entradas para este día el { $when }, hora local ({ $city }).
+good-sold-out = agotado
+good-other-days = no se vende este día
+good-dropped = { $good }: { $why }. Lo hemos quitado de su selección.
+good-short =
+    { $count ->
+        [one] { $good }: solo queda 1.
+       *[other] { $good }: solo quedan { $count }.
+    }
+
+## Fees, groups, families, carers, and prices that the visitor names
+
+fees-included = Incluye { $amount } de gastos.
+fee-per-ticket = { $fee }: { $amount } por entrada, importe incluido en los precios.
+fee-per-order = { $fee }: { $amount } por pedido, importe incluido en el total.
+plus-fees = más { $amount } de gastos
+group-price = precio de grupo a partir de { $count } entradas
+prices-of-party = Cada hora muestra el precio de todas sus entradas.
+persons-range = Para entre { $min } y { $max } personas
+people-count =
+    { $count ->
+        [one] 1 persona
+       *[other] { $count } personas
+    }
+pax-label = { $unit }: personas por entrada
+pax-wrong = { $unit }: elija de { $min } a { $max } personas por entrada.
+up-to-per = hasta { $count } por { $others }
+too-many-per = { $unit }: { $rule }. Sus otras entradas permiten { $max }.
+price-suggested = sugerido: { $price }
+own-price-label = { $unit }: pague lo que quiera por entrada, desde { $min }
+own-price-wrong = { $unit }: indique un precio de al menos { $min }.
+own-price-refused = El museo no puede aceptar el precio indicado. Indique otro.
+
+## Bundles, doors, passes and undated tickets
+
+visit-count = { $count } visitas
+day-for = Día: { $product }
+time-for = Hora: { $product }
+bundle-within =
+    { $count ->
+        [one] Todas las visitas se hacen el mismo día.
+       *[other] Todas las visitas se hacen en un plazo de { $count } días seguidos.
+    }
+bundle-dates = La primera visita solo es posible ciertos días, que muestra el calendario.
+bundle-refused = Esta entrada no permite estos días. Elija otro día.
+door-when = { $door }: { $when }
+pass-days =
+    { $count ->
+        [one] Un día a su elección
+       *[other] { $count } días seguidos desde la primera visita
+    }
+pass-on = Válido el { $day }
+pass-span = Válido del { $first } al { $last }
+pass-use-by = Primer uso hasta el { $day }.
+pass-once = Una visita.
+pass-once-each = Una visita a cada museo.
+pass-daily = Una visita al día.
+pass-daily-each = Una visita al día a cada museo.
+pass-museums = Válido en: { $museums }.
+pass-museums-online = La página de su reserva indica los museos.
+pass-products = Solo para: { $products }.
+pass-proof = Traiga su acreditación.
+pass-expired = caducado
+
 ## States of days and times. A cell has room for about seven letters.
 
 few = pocas

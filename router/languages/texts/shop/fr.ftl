@@ -113,6 +113,83 @@ prices-vary = Le prix dépend du jour et de l’heure. Chaque horaire indique le
 price-changed = Le prix vient de passer de { $before } à { $now }. Rien n’a été réservé ni débité. Vous pouvez continuer au nouveau prix ou choisir un autre horaire.
 check-order = Vérifiez votre commande
 
+## Where and when tickets are sold
+
+not-online = Pas de vente en ligne
+only-at-museum = En vente uniquement au musée.
+only-by-phone = En vente uniquement par téléphone.
+only-by-partners = En vente uniquement chez les partenaires du musée.
+units-at-museum = En vente uniquement au musée : { $units }.
+kept-at-museum = Le musée réserve quelques billets à sa caisse. Ils peuvent aussi être épuisés.
+channel-refused = L’un de ces tarifs n’est pas vendu en ligne. Vérifiez votre choix. Rien n’a été débité.
+notice-hours =
+    { $count ->
+        [one] Réservez au moins 1 heure à l’avance.
+       *[other] Réservez au moins { $count } heures à l’avance.
+    }
+notice-days = Réservez au moins { $count } jours à l’avance.
+notice-refused = Il est trop tard pour réserver cet horaire. Choisissez-en un plus tard.
+days-on-sale = { $days } : en vente à partir du { $when }.
+more-on-sale = D’autres billets pour ce jour seront en vente le { $when }, heure locale ({ $city }).
+good-sold-out = épuisé
+good-other-days = pas en vente ce jour-là
+good-dropped = { $good } : { $why }. Nous l’avons retiré de votre choix.
+good-short = { $good } : il n’en reste que { $count }.
+
+## Fees, groups, families, carers, and prices that the visitor names
+
+fees-included = Dont { $amount } de frais.
+fee-per-ticket = { $fee } : { $amount } par billet, inclus dans les prix.
+fee-per-order = { $fee } : { $amount } par commande, inclus dans le total.
+plus-fees = plus { $amount } de frais
+group-price = tarif de groupe dès { $count } billets
+prices-of-party = Chaque horaire indique le prix de tous vos billets.
+persons-range = Pour { $min } à { $max } personnes
+people-count =
+    { $count ->
+        [one] 1 personne
+       *[other] { $count } personnes
+    }
+pax-label = { $unit } : personnes par billet
+pax-wrong = { $unit } : choisissez de { $min } à { $max } personnes par billet.
+up-to-per = jusqu’à { $count } pour { $others }
+too-many-per = { $unit } : { $rule }. Vos autres billets en permettent { $max }.
+price-suggested = conseillé : { $price }
+own-price-label = { $unit } : prix libre par billet, à partir de { $min }
+own-price-wrong = { $unit } : saisissez un prix d’au moins { $min }.
+own-price-refused = Le musée ne peut pas accepter le prix saisi. Saisissez-en un autre.
+
+## Bundles, doors, passes and undated tickets
+
+visit-count = { $count } visites
+day-for = Jour : { $product }
+time-for = Heure : { $product }
+bundle-within =
+    { $count ->
+        [one] Toutes les visites ont lieu le même jour.
+       *[other] Toutes les visites ont lieu sur { $count } jours consécutifs au plus.
+    }
+bundle-dates = La première visite n’est possible que certains jours, indiqués dans le calendrier.
+bundle-refused = Ce billet ne permet pas ces jours. Choisissez un autre jour.
+door-when = { $door } : { $when }
+pass-days =
+    { $count ->
+        [one] Un jour de votre choix
+       *[other] { $count } jours consécutifs dès la première visite
+    }
+pass-on = Valable le { $day }
+pass-span = Valable du { $first } au { $last }
+pass-use-by = Première utilisation au plus tard le { $day }.
+pass-once = Une visite.
+pass-once-each = Une visite par musée.
+pass-daily = Une visite par jour.
+pass-daily-each = Une visite par jour et par musée.
+pass-museums = Valable dans : { $museums }.
+pass-museums-online = La page de votre réservation indique les musées.
+pass-products = Uniquement pour : { $products }.
+pass-proof = Munissez-vous d’un justificatif.
+pass-expired = expiré
+
 ## States of days and times. A cell has room for about seven letters.
 
 few = limité

@@ -93,6 +93,75 @@ prices-vary = 料金は日時によって異なります。各時間には、す
 price-changed = 料金が{ $before }から{ $now }に変わりました。お席は確保されておらず、料金も発生していません。新しい料金で続けるか、別の時間をお選びください。
 check-order = ご注文内容の確認
 
+## Where and when tickets are sold
+
+not-online = オンライン販売なし
+only-at-museum = 現地でのみ販売しています。
+only-by-phone = お電話でのみ販売しています。
+only-by-partners = 提携先でのみ販売しています。
+units-at-museum = 現地でのみ販売：{ $units }。
+kept-at-museum = 窓口販売分のチケットがありますが、売り切れの場合もあります。
+channel-refused = オンラインで販売していない券種が含まれています。内容をご確認ください。料金は発生していません。
+notice-hours = { $count }時間前までにご予約ください。
+notice-days = { $count }日前までにご予約ください。
+notice-refused = この時間の予約は締め切りました。後の日時をお選びください。
+days-on-sale = { $days }の分は{ $when }から販売します。
+more-on-sale = この日の追加販売は{ $when }（{ $city }の現地時間）からです。
+good-sold-out = 売り切れ
+good-other-days = この日は販売なし
+good-dropped = { $good }：{ $why }。ご注文から外しました。
+good-short = { $good }：残り{ $count }点のみです。
+
+## Fees, groups, families, carers, and prices that the visitor names
+
+fees-included = 手数料{ $amount }を含みます。
+fee-per-ticket = { $fee }：1枚につき{ $amount }（表示価格に含まれます）。
+fee-per-order = { $fee }：1回のご注文につき{ $amount }（合計に含まれます）。
+plus-fees = 別途手数料{ $amount }
+group-price = { $count }枚以上は団体料金
+prices-of-party = 各時間にチケットの合計金額を表示しています。
+persons-range = { $min }〜{ $max }名用
+people-count = { $count }名
+pax-label = { $unit }：1枚あたりの人数
+pax-wrong = { $unit }：1枚あたり{ $min }〜{ $max }名でお選びください。
+up-to-per = { $others }につき{ $count }枚まで
+too-many-per = { $unit }：{ $rule }。現在の組み合わせでは{ $max }枚までです。
+price-suggested = 目安{ $price }
+own-price-label = { $unit }：1枚あたりのご希望の金額（{ $min }以上）
+own-price-wrong = { $unit }：{ $min }以上の金額を入力してください。
+own-price-refused = 入力された金額はお受けできません。別の金額を入力してください。
+
+## Bundles, doors, passes and undated tickets
+
+visit-count = { $count }回の入場
+day-for = 日付：{ $product }
+time-for = 時間：{ $product }
+bundle-within =
+    { $count ->
+        [1] すべて同じ日にご利用ください。
+       *[other] すべて連続する{ $count }日以内にご利用ください。
+    }
+bundle-dates = 最初のご利用は、カレンダーに表示された日に限ります。
+bundle-refused = このチケットでは、この日程は選べません。別の日をお選びください。
+door-when = { $door }：{ $when }
+pass-days =
+    { $count ->
+        [1] お好きな1日
+       *[other] 初回入場日から連続{ $count }日間
+    }
+pass-on = { $day }に有効
+pass-span = { $first }から{ $last }まで有効
+pass-use-by = { $day }までに利用を開始してください。
+pass-once = 1回入場できます。
+pass-once-each = 各館に1回入場できます。
+pass-daily = 1日1回入場できます。
+pass-daily-each = 各館に1日1回入場できます。
+pass-museums = 対象施設：{ $museums }。
+pass-museums-online = 対象施設は予約ページでご確認ください。
+pass-products = { $products }にのみ有効です。
+pass-proof = 証明書をお持ちください。
+pass-expired = 期限切れ
+
 ## States of days and times. A cell has room for about seven letters.
 
 few = わずか

@@ -113,6 +113,87 @@ prices-vary = O preço depende do dia e da hora. Cada hora mostra o preço de to
 price-changed = O preço acabou de mudar de { $before } para { $now }. Nada foi reservado nem cobrado. Pode continuar com o novo preço ou escolher outra hora.
 check-order = Verifique o seu pedido
 
+## Where and when tickets are sold
+
+not-online = Sem venda online
+only-at-museum = À venda apenas no museu.
+only-by-phone = À venda apenas por telefone.
+only-by-partners = À venda apenas nos parceiros do museu.
+units-at-museum = À venda apenas no museu: { $units }.
+kept-at-museum = O museu reserva alguns bilhetes para a bilheteira. Também podem estar esgotados.
+channel-refused = Um destes tipos de bilhete não se vende online. Verifique a sua escolha. Nada foi cobrado.
+notice-hours =
+    { $count ->
+        [one] Reserve com pelo menos 1 hora de antecedência.
+       *[other] Reserve com pelo menos { $count } horas de antecedência.
+    }
+notice-days = Reserve com pelo menos { $count } dias de antecedência.
+notice-refused = Já é tarde para reservar este horário. Escolha um posterior.
+days-on-sale = { $days }: à venda a partir de { $when }.
+more-on-sale = Haverá mais bilhetes para este dia a partir de { $when }, hora local ({ $city }).
+good-sold-out = esgotado
+good-other-days = não se vende neste dia
+good-dropped = { $good }: { $why }. Foi retirado da sua escolha.
+good-short =
+    { $count ->
+        [one] { $good }: só resta 1.
+       *[other] { $good }: só restam { $count }.
+    }
+
+## Fees, groups, families, carers, and prices that the visitor names
+
+fees-included = Inclui { $amount } de taxas.
+fee-per-ticket = { $fee }: { $amount } por bilhete, valor incluído nos preços.
+fee-per-order = { $fee }: { $amount } por pedido, valor incluído no total.
+plus-fees = mais { $amount } de taxas
+group-price = preço de grupo a partir de { $count } bilhetes
+prices-of-party = Cada horário mostra o preço de todos os seus bilhetes.
+persons-range = Para { $min } a { $max } pessoas
+people-count =
+    { $count ->
+        [one] 1 pessoa
+       *[other] { $count } pessoas
+    }
+pax-label = { $unit }: pessoas por bilhete
+pax-wrong = { $unit }: escolha de { $min } a { $max } pessoas por bilhete.
+up-to-per = até { $count } por { $others }
+too-many-per = { $unit }: { $rule }. Os seus outros bilhetes permitem { $max }.
+price-suggested = sugerido: { $price }
+own-price-label = { $unit }: pague o que quiser por bilhete, a partir de { $min }
+own-price-wrong = { $unit }: indique um preço de pelo menos { $min }.
+own-price-refused = O museu não pode aceitar o preço indicado. Indique outro.
+
+## Bundles, doors, passes and undated tickets
+
+visit-count = { $count } visitas
+day-for = Dia: { $product }
+time-for = Hora: { $product }
+bundle-within =
+    { $count ->
+        [one] Todas as visitas são no mesmo dia.
+       *[other] Todas as visitas são num prazo de { $count } dias seguidos.
+    }
+bundle-dates = A primeira visita só é possível em certos dias, indicados no calendário.
+bundle-refused = Este bilhete não permite estes dias. Escolha outro dia.
+door-when = { $door }: { $when }
+pass-days =
+    { $count ->
+        [one] Um dia à sua escolha
+       *[other] { $count } dias seguidos a partir da primeira visita
+    }
+pass-on = Válido em { $day }
+pass-span = Válido de { $first } a { $last }
+pass-use-by = Primeira utilização até { $day }.
+pass-once = Uma visita.
+pass-once-each = Uma visita a cada museu.
+pass-daily = Uma visita por dia.
+pass-daily-each = Uma visita por dia a cada museu.
+pass-museums = Válido em: { $museums }.
+pass-museums-online = A página da sua reserva indica os museus.
+pass-products = Apenas para: { $products }.
+pass-proof = Traga um comprovativo.
+pass-expired = expirado
+
 ## States of days and times. A cell has room for about seven letters.
 
 few = poucos

@@ -3,6 +3,7 @@
 use axum::response::Response;
 use http::StatusCode;
 use rotunda_booking::catalogue::BundleDefinition;
+use rotunda_booking::time::{DAY, ServiceDay, Timestamp};
 use rotunda_front::call::{Call, json, no_store, unavailable};
 use rotunda_front::language::Localizer;
 use rotunda_front::problem::Problem;
@@ -10,6 +11,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::views::Money;
+
+/// The days that `coming_dates` covers from yesterday in UTC: a leap year in every time zone.
+const COMING_DAYS: i32 = 368;
 
 /// The bundles of all networks.
 #[derive(Debug, Serialize, ToSchema)]
@@ -37,6 +41,10 @@ pub(crate) struct Bundle<'a> {
     /// The days on which the first visit can be, in the notation of the catalogue file; missing for all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     dates: Vec<String>,
+    /// The days of the coming year that `dates` names, as plain dates; missing if `dates` is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = json!(["2027-01-15"]))]
+    coming_dates: Option<Vec<String>>,
 }
 
 /// A museum of a bundle.
@@ -64,7 +72,12 @@ pub(crate) struct BundleUnit<'a> {
 }
 
 impl<'a> Bundle<'a> {
-    fn new(bundle: &'a BundleDefinition, localizer: &mut Localizer) -> Self {
+    fn new(bundle: &'a BundleDefinition, now: Timestamp, localizer: &mut Localizer) -> Self {
+        let yesterday = ServiceDay(now.0.div_euclid(DAY) as i32 - 1);
+        let coming = (0..COMING_DAYS).map(|days| yesterday.plus_days(days));
+        let coming = coming
+            .filter(|day| bundle.dates.allows(*day))
+            .map(|day| day.to_string());
         let venues = bundle
             .legs
             .iter()
@@ -82,6 +95,7 @@ impl<'a> Bundle<'a> {
             can_be_ordered: bundle.can_be_sold(),
             within_days: bundle.within_days,
             dates: bundle.dates.texts(),
+            coming_dates: (!bundle.dates.0.is_empty()).then(|| coming.collect()),
         }
     }
 }
@@ -113,7 +127,10 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
         ));
     }
     let mut localizer = Localizer::of(&call.headers);
-    let bundles = found.bundles.values().map(|bundle| Bundle::new(bundle, &mut localizer));
+    let bundles = found
+        .bundles
+        .values()
+        .map(|bundle| Bundle::new(bundle, state.backend.now(), &mut localizer));
     let list = BundleList {
         bundles: bundles.collect(),
     };

@@ -30,6 +30,15 @@ pub(super) fn read(text: &str, digits: u8) -> Option<i64> {
     major.checked_mul(scale(digits.into())?)?.checked_add(minor)
 }
 
+/// `12` or `12.50`, which [`read`] reads as this amount.
+pub(super) fn write(amount: i64, digits: u8) -> String {
+    let whole = 10_i64.saturating_pow(digits.into());
+    match (amount / whole, amount % whole) {
+        (major, 0) => major.to_string(),
+        (major, minor) => format!("{major}.{minor:0width$}", width = usize::from(digits)),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -45,6 +54,16 @@ mod tests {
         assert_eq!(read(",50", 2), Some(50));
         assert_eq!(read("1,000円", 0), Some(1_000));
         assert_eq!(read("1.250", 3), Some(1_250));
+    }
+
+    #[test]
+    fn written_amounts_are_read_again() {
+        for amount in [0, 5, 1_000, 1_005, 1_234_567] {
+            assert_eq!(
+                [0, 2, 3].map(|digits| read(&write(amount, digits), digits)),
+                [Some(amount); 3]
+            );
+        }
     }
 
     #[test]

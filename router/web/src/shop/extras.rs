@@ -3,22 +3,27 @@
 //! A good with a fixed price has the field `g.GOOD` for its quantity. For a good whose amount the buyer names,
 //! `g.GOOD.amount` has a suggested amount in minor units, and `g.GOOD.other` a typed one, which takes precedence.
 
+use http::Method;
 use maud::{Markup, html};
 use rotunda_languages::{Currency, Language, t};
 use serde_json::json;
 
-use super::amount;
 use super::layout::{Mistake, catalogue_text};
 use super::selection::number;
-use super::visit::{Fields, Visit};
-use crate::model::{Good, GoodKind, GoodLine};
+use super::visit::{Fields, Visit, with_query};
+use super::{Outcome, amount, order};
+use crate::api::Failure;
+use crate::model::{Good, GoodKind, GoodLine, OrderId, Venue};
+
+/// Below this number, a good says how many are left.
+const COUNTED_STOCK: u32 = 10;
 
 /// What a visitor wants of one good.
 #[derive(Clone, Debug)]
 pub(super) struct Wish {
-    good: Good,
+    pub(super) good: Good,
     /// `None` if a field is not a number. 0 or 1 for a good whose amount the buyer names.
-    quantity: Option<u32>,
+    pub(super) quantity: Option<u32>,
     /// The price of one, in minor units.
     amount: i64,
     /// The amount as it was typed.
@@ -44,6 +49,55 @@ pub(super) fn fields_of_line(line: &GoodLine) -> Fields {
         fields.push((field(&line.good, ".amount"), line.unit_price.amount.to_string()));
     }
     fields
+}
+
+/// The id of the words that say why a good cannot be bought.
+fn why_not(good: &Good) -> Option<&'static str> {
+    match (good.on_sale, good.left) {
+        (Some(false), _) => Some("good-other-days"),
+        (_, Some(0)) => Some("good-sold-out"),
+        _ => None,
+    }
+}
+
+/// The fixed price of a good for its label on the museum's page, or `sold out`.
+pub(super) fn label_price(language: &Language, good: &Good, currency: Currency<'_>) -> String {
+    match why_not(good) {
+        Some(why) => t!(language, why).into_owned(),
+        None => good
+            .price
+            .map(|price| language.price(price.amount, currency))
+            .unwrap_or_default(),
+    }
+}
+
+/// Places an order of goods without tickets, or leads back to their form with the field `refused`.
+pub(super) async fn order_alone(visit: &Visit<'_>, venue: &Venue, wishes: &[Wish], is_right: bool) -> Outcome {
+    let back = |refused: String| {
+        let fields: Fields = wishes
+            .iter()
+            .map(Wish::field)
+            .chain([("refused".to_owned(), refused)])
+            .collect();
+        Ok(visit.go_to(&with_query(visit.path(), &fields)))
+    };
+    let Some(key) = visit.key().filter(|_| is_right) else {
+        return back("form".to_owned());
+    };
+    let goods: Vec<_> = wishes.iter().map(|wish| wish.request(venue.currency())).collect();
+    let wanted = json!({ "venue": venue.id, "goods": goods });
+    match visit.api.send(Method::POST, "/v1/orders", Some(key), &wanted).await {
+        Ok(OrderId { id }) => Ok(visit.go_to(&order::address(visit, &id))),
+        Err(Failure::Refused(refusal)) => back(refusal.code),
+        Err(failure) => Err(failure),
+    }
+}
+
+/// Says that the museum has refused [`order_alone`], for a form that has no mistake.
+pub(super) fn refusal(visit: &Visit<'_>, field: &str) -> Option<Mistake> {
+    // The key of a form that was changed after it had been sent is used up, and the page has a new one.
+    let is_refused = !matches!(visit.field("refused")?, "form" | "idempotency_key_reused");
+    is_refused.then(|| Mistake::new(t!(visit.language, "goods-refused"), field))
 }
 
 impl Wish {
@@ -85,9 +139,15 @@ impl Wish {
         self.quantity != Some(0)
     }
 
-    /// In minor units; 0 if a field is not a number.
+    /// A good of other days is shown only to a visitor who has chosen it.
+    pub(super) fn is_shown(&self) -> bool {
+        self.good.on_sale != Some(false) || self.is_chosen()
+    }
+
+    /// In minor units; 0 if a field is not a number, or the good cannot be bought.
     pub(super) fn total(&self) -> i64 {
-        self.amount.saturating_mul(self.quantity.unwrap_or(0).into())
+        let quantity = self.quantity.filter(|_| why_not(&self.good).is_none());
+        self.amount.saturating_mul(quantity.unwrap_or(0).into())
     }
 
     /// Text and amount for a bill.
@@ -121,6 +181,14 @@ impl Wish {
         if !self.is_chosen() && !is_required {
             return None;
         }
+        if let Some(why) = why_not(good) {
+            let text = t!(language, "good-dropped", good = name, why = t!(language, why));
+            return Some(Mistake::new(text, field(&good.id, "")));
+        }
+        if let Some(left) = good.left.filter(|left| self.quantity > Some(*left)) {
+            let text = t!(language, "good-short", good = name, count = left);
+            return Some(Mistake::new(text, field(&good.id, "")));
+        }
         if good.price.is_some() {
             let text = match self.quantity {
                 None | Some(0) => t!(language, "not-a-number", unit = name),
@@ -139,6 +207,10 @@ impl Wish {
 
     /// The fields for this good. With `is_required`, they do not offer to choose nothing.
     pub(super) fn inputs(&self, language: &Language, currency: Currency<'_>, is_required: bool) -> Markup {
+        if let Some(why) = why_not(&self.good) {
+            let name = catalogue_text(language, &self.good.name, self.good.language.as_deref());
+            return html! { p.quiet.gone id=(field(&self.good.id, "")) { b { (name) } " " (t!(language, why)) } };
+        }
         match self.good.price {
             Some(_) => self.stepper(language, currency, is_required),
             None => self.amounts(language, currency, is_required),
@@ -160,6 +232,9 @@ impl Wish {
                             (t!(language, "list-separator"))
                         }
                         (language.price(self.amount, currency))
+                        @if let Some(left) = good.left.filter(|left| *left < COUNTED_STOCK) {
+                            (t!(language, "list-separator")) (t!(language, "places-left", count = left))
+                        }
                     }
                 }
                 span.step {
@@ -167,7 +242,7 @@ impl Wish {
                         button type="button" data-step="-1" aria-label=(t!(language, "fewer", unit = &name)) { "−" }
                     }
                     input id=(field) name=(field) type="number" inputmode="numeric" min=(u8::from(is_required))
-                        max=(good.max_quantity) value=[self.quantity] data-price=(self.amount);
+                        max=(good.max_quantity.min(good.left.unwrap_or(u32::MAX))) value=[self.quantity] data-price=(self.amount);
                     @if has_buttons {
                         button type="button" data-step="1" aria-label=(t!(language, "more", unit = &name)) { "+" }
                     }
@@ -219,7 +294,8 @@ impl Wish {
 
 /// The part of the form for tickets that offers goods. It is folded away until the visitor chooses one.
 pub(super) fn section(language: &Language, currency: Currency<'_>, wishes: &[Wish]) -> Markup {
-    let has = |kind| wishes.iter().any(|wish| wish.good.kind == kind);
+    let shown = || wishes.iter().filter(|wish| wish.is_shown());
+    let has = |kind| shown().any(|wish| wish.good.kind == kind);
     let heading = match (has(GoodKind::Item), has(GoodKind::Donation)) {
         (false, false) => return html! {},
         (true, true) => "add-extras-or-donation",
@@ -229,7 +305,7 @@ pub(super) fn section(language: &Language, currency: Currency<'_>, wishes: &[Wis
     html! {
         details #extras open[wishes.iter().any(Wish::is_chosen)] {
             summary { (t!(language, heading)) }
-            @for wish in wishes { (wish.inputs(language, currency, false)) }
+            @for wish in shown() { (wish.inputs(language, currency, false)) }
         }
     }
 }

@@ -1,57 +1,67 @@
 //! The form for day, people and time: as all visitors see it, and with an idempotency key after a refusal.
 
-use http::header::REFRESH;
-use jiff::Timestamp;
 use maud::{Markup, html};
-use rotunda_languages::t;
+use rotunda_languages::{Currency, Language, t};
 
-use super::layout::{Frame, GAP, Mistake, around, hidden, send_status, summary, top, venue_name};
-use super::offer::{Offer, Stop, sale_begins};
+use super::extras::{self, Wish};
+use super::layout::{Frame, GAP, Mistake, around, hidden, send_status, summary, top};
+use super::offer::{Offer, sale_begins};
 use super::prices::{self, Party};
 use super::schedule::Schedule;
 use super::selection::{DayChoice, Selection, field_name};
 use super::times::Times;
 use super::visit::{Visit, new_key, with_query};
-use super::{Outcome, extras, month, people};
+use super::{Outcome, conditions, month, people, release};
 use crate::api::Failure;
-use crate::response::{Caching, Response, ResponseExt as _};
-
-/// A page that waits for a sale loads again after this many seconds at the latest.
-const MAX_WAIT_SECONDS: u64 = 3_600;
-
-/// The pages that wait for a sale load again within this many seconds after it has begun, not all at once.
-const RELOAD_SPREAD_SECONDS: u64 = 3;
+use crate::model::{Day, Good, WEB};
+use crate::response::{Caching, Response};
 
 /// The page that all visitors share.
 pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     let offer = Offer::load(visit).await?;
+    if offer.units.is_empty() {
+        return Ok(not_online(visit, &offer));
+    }
     let stops = offer.stops.iter();
     let waiting = stops.filter_map(|stop| Some((sale_begins(&stop.product, visit.now)?, stop)));
     if let Some((begins, stop)) = waiting.max_by_key(|(begins, _)| *begins) {
-        return Ok(before_the_sale(visit, &offer, stop, begins));
+        let answer = t!(visit.language, "not-on-sale");
+        return Ok(release::waiting_page(visit, &offer, &stop.venue, begins, &answer, None));
     }
     let selection = Selection::read(visit, &offer);
     let form = Form::load(visit, &offer, &selection).await?;
+    let day = form.schedules[0].chosen_day().filter(|_| offer.pass.is_none());
+    if let Some((day, begins)) = day.zip(day.and_then(Day::sale_begins)) {
+        let (answer, month) = (visit.language.day(day.day.0), Some(form.month(0)));
+        return Ok(release::waiting_page(
+            visit,
+            &offer,
+            offer.home(),
+            begins.instant,
+            &answer,
+            month,
+        ));
+    }
     Ok(form.frame(Caching::Briefly).render(visit, &form.whole(None, &[])))
 }
 
-fn before_the_sale(visit: &Visit<'_>, offer: &Offer, stop: &Stop, begins: Timestamp) -> Response {
+fn not_online(visit: &Visit<'_>, offer: &Offer) -> Response {
     let language = visit.language;
-    let when = language.day_and_time(stop.venue.local(begins).datetime());
+    let elsewhere = offer
+        .stops
+        .iter()
+        .find_map(|stop| conditions::sold_elsewhere(language, &stop.product));
     let main = html! {
         section {
-            h1 { (offer.heading(language)) " " span { (t!(language, "not-on-sale")) } }
-            p.lead { (t!(language, "sale-begins", when = when, city = language.isolate(&stop.venue.city))) }
-            p.quiet { (t!(language, "sale-reloads")) }
+            h1 { (offer.heading(language)) " " span { (t!(language, "not-online")) } }
+            @if let Some(text) = elsewhere { p.lead { (text) } }
         }
     };
     let frame = Frame {
         caching: Caching::Briefly,
         ..Frame::of(visit, offer.home(), offer.name())
     };
-    let seconds = begins.duration_since(visit.now).unsigned_abs().as_secs() + 1;
-    let seconds = seconds.min(MAX_WAIT_SECONDS) + fastrand::u64(..RELOAD_SPREAD_SECONDS);
-    frame.render(visit, &main).with(REFRESH, &seconds.to_string())
+    frame.render(visit, &main)
 }
 
 /// An offer with a visitor's choices and the free places.
@@ -60,6 +70,8 @@ pub(super) struct Form<'a> {
     offer: &'a Offer,
     selection: &'a Selection,
     pub(super) schedules: Vec<Schedule>,
+    /// The selection's wishes, with what is left of each good on the day of the first visit.
+    pub(super) wishes: Vec<Wish>,
 }
 
 impl<'a> Form<'a> {
@@ -68,8 +80,19 @@ impl<'a> Form<'a> {
         offer: &'a Offer,
         selection: &'a Selection,
     ) -> Result<Self, Failure> {
+        let schedules = Schedule::of(visit, offer, selection).await?;
+        let mut wishes = selection.wishes.clone();
+        let first_day = schedules.iter().filter_map(|schedule| schedule.day).min();
+        if first_day.is_some() && offer.goods.iter().any(Good::is_limited) {
+            for good in visit.goods_on(&offer.home().id, first_day).await? {
+                if let Some(wish) = wishes.iter_mut().find(|wish| wish.good.id == good.id) {
+                    wish.good = good;
+                }
+            }
+        }
         Ok(Self {
-            schedules: Schedule::of(visit, offer, selection).await?,
+            schedules,
+            wishes,
             visit,
             offer,
             selection,
@@ -105,17 +128,14 @@ impl<'a> Form<'a> {
         }
     }
 
-    /// The total as a text. It is unknown until a time is chosen if the prices vary.
-    fn total(&self) -> String {
+    /// The total in minor units. It is unknown until a time is chosen if the prices vary.
+    fn total(&self) -> Option<i64> {
         let times = self.times(0);
         let total = match times.party {
             Some(party) => times.chosen_slot().map(|slot| party.total(Some(slot))),
             None => Some(self.party().total(None)),
         };
-        let total = total.map(|tickets| tickets.saturating_add(self.selection.extras_total()));
-        total.map_or("–".to_owned(), |total| {
-            self.visit.language.money(total, self.offer.currency())
-        })
+        total.map(|tickets| self.wishes.iter().map(Wish::total).fold(tickets, i64::saturating_add))
     }
 
     /// The chosen day at a stop, as the answer in a heading.
@@ -142,15 +162,11 @@ impl<'a> Form<'a> {
                 field_name("day", index)
             )
         };
-        let label = match self.offer.pass {
-            Some(_) => t!(
-                language,
-                "day-at",
-                museum = language.isolate(&self.offer.stops[index].venue.name)
-            ),
-            None => t!(language, "day"),
-        };
-        month::table(language, &label, &self.schedules[index], &link)
+        let label = self.question(index, ["day", "day-at", "day-for"]);
+        html! {
+            @if let Some(text) = conditions::notice(language, &self.offer.stops[index].product) { p { (text) } }
+            (month::table(language, &label, &self.schedules[index], &link))
+        }
     }
 
     /// The element `form` with its hidden fields. `shop.js` draws a key if there is none.
@@ -163,7 +179,7 @@ impl<'a> Form<'a> {
         html! {
             form #choice method="post" action={ "/shop/" (self.visit.language.tag) "/hold" } target=[top(self.visit)] {
                 (hidden(&fields))
-                @if prices::vary(self.offer) { (prices::field(self.visit.language, self.offer.currency())) }
+                @if prices::vary(self.offer) { (prices::field(self.visit, self.offer)) }
                 (content)
             }
         }
@@ -180,13 +196,21 @@ impl<'a> Form<'a> {
         }
     }
 
-    /// `Time`, or `Time at MUSEUM` for a pass.
-    fn time_question(&self, index: usize) -> String {
-        let (language, venue) = (self.visit.language, &self.offer.stops[index].venue);
+    /// One of three texts about a stop: that for a product alone, that with its museum, or that with its product.
+    fn question(&self, index: usize, [alone, at_museum, for_product]: [&str; 3]) -> String {
+        let (language, stop) = (self.visit.language, &self.offer.stops[index]);
         match self.offer.pass {
-            Some(_) => t!(language, "time-at", museum = language.isolate(&venue.name)).into_owned(),
-            None => t!(language, "time").into_owned(),
+            None => t!(language, alone),
+            Some(_) if self.offer.shares_museum(index) => {
+                t!(language, for_product, product = language.isolate(&stop.product.name))
+            }
+            Some(_) => t!(language, at_museum, museum = language.isolate(&stop.venue.name)),
         }
+        .into_owned()
+    }
+
+    fn time_question(&self, index: usize) -> String {
+        self.question(index, ["time", "time-at", "time-for"])
     }
 
     pub(super) fn time(&self, times: &Times<'_>) -> Markup {
@@ -195,7 +219,10 @@ impl<'a> Form<'a> {
             fieldset {
                 legend.unseen { (question) }
                 h2 { (question) " " (times.answer()) }
-                @if times.party.is_some() { p.quiet { (t!(self.visit.language, "prices-vary")) } }
+                @if times.party.is_some() {
+                    @let id = if prices::vary_by_time(&times.stop.product, WEB) { "prices-vary" } else { "prices-of-party" };
+                    p.quiet { (t!(self.visit.language, id)) }
+                }
                 (times.all(&[]))
             }
         }
@@ -207,15 +234,9 @@ impl<'a> Form<'a> {
         let content = html! {
             (self.people())
             @for index in 0..offer.stops.len() { (self.time(&self.times(index))) }
-            (extras::section(language, currency, &self.selection.wishes))
+            (extras::section(language, currency, &self.wishes))
             div.pay {
-                p.sum {
-                    span { (t!(language, "total")) } " "
-                    strong #total data-template=(language.with_currency(GAP, currency.code))
-                        data-digits=(currency.digits) data-locale=(language.locale) {
-                        (self.total())
-                    }
-                }
+                (sum(language, currency, self.total()))
                 (hold_button(self.visit, offer))
                 p.quiet { (t!(language, "pay-next")) }
             }
@@ -223,10 +244,12 @@ impl<'a> Form<'a> {
         html! {
             (summary(language, mistakes))
             @if offer.pass.is_some() {
-                h1 { (offer.heading(language)) " " span { (t!(language, "museum-count", count = offer.stops.len())) } }
-                @for (index, stop) in offer.stops.iter().enumerate() {
+                @let id = if (0..offer.stops.len()).any(|index| offer.shares_museum(index)) { "visit-count" } else { "museum-count" };
+                h1 { (offer.heading(language)) " " span { (t!(language, id, count = offer.stops.len())) } }
+                @if let Some(text) = offer.window.sentences(language) { p.lead { (text) } }
+                @for index in 0..offer.stops.len() {
                     section id=(field_name("day", index)) {
-                        h2 { (venue_name(self.visit, &stop.venue)) " " (self.day_answer(index)) }
+                        h2 { (offer.stop_heading(language, index)) " " (self.day_answer(index)) }
                         (self.month(index))
                     }
                 }
@@ -298,7 +321,7 @@ impl<'a> Form<'a> {
                         summary { (t!(language, "people")) " " (people::answer(language, offer, self.selection)) }
                         (people::fields(language, offer, self.selection))
                     }
-                    (extras::section(language, offer.currency(), &self.selection.wishes))
+                    (extras::section(language, offer.currency(), &self.wishes))
                     details {
                         summary { (t!(language, "day")) " " (self.day_answer(refused)) }
                         (self.month(refused))
@@ -324,8 +347,23 @@ impl<'a> Form<'a> {
     }
 }
 
+/// The total, in the element that `form.js` keeps up to date.
+pub(super) fn sum(language: &Language, currency: Currency<'_>, total: Option<i64>) -> Markup {
+    html! {
+        p.sum {
+            span { (t!(language, "total")) } " "
+            strong #total data-template=(language.with_currency(GAP, currency.code))
+                data-digits=(currency.digits) data-locale=(language.locale) {
+                @match total { Some(total) => (language.money(total, currency)), None => "–" }
+            }
+        }
+    }
+}
+
+/// The terms, and the button that accepts them.
 pub(super) fn hold_button(visit: &Visit<'_>, offer: &Offer) -> Markup {
     html! {
+        (conditions::terms(visit.language, offer))
         button.main { (t!(visit.language, "hold-for", minutes = offer.home().checkout_minutes)) }
         (send_status(visit.language))
     }

@@ -1,19 +1,17 @@
 //! The page on which a visitor buys a gift card, and its entry on the museum's page. The page has an idempotency key, so
 //! it is not cached.
 
-use http::Method;
 use jiff::Span;
 use jiff::civil::{Date, DateTime};
 use maud::{Markup, html};
 use rotunda_languages::t;
-use serde_json::json;
 
-use super::extras::Wish;
-use super::layout::{Frame, Mistake, catalogue_text, hidden, send_status, summary, top, venue_name};
-use super::visit::{Visit, new_key, with_query};
-use super::{Outcome, order};
+use super::Outcome;
+use super::extras::{self, Wish};
+use super::layout::{Frame, catalogue_text, hidden, send_status, summary, top, venue_name};
+use super::visit::{Visit, new_key};
 use crate::api::Failure;
-use crate::model::{Good, GoodKind, OrderId, Venue};
+use crate::model::{Good, GoodKind, Venue};
 
 fn is_on_offer(good: &Good) -> bool {
     good.online && good.kind == GoodKind::GiftCard
@@ -33,7 +31,7 @@ pub(super) fn section(visit: &Visit<'_>, venue: &Venue, goods: &[Good]) -> Marku
                         li {
                             a href={ "/order/" (language.tag) "/gift-card/" (venue.id) "/" (card.id) } target=[top(visit)] {
                                 strong { (catalogue_text(language, &card.name, tag)) } " "
-                                strong { @if let Some(price) = card.price { (language.price(price.amount, venue.currency())) } } " "
+                                strong { (extras::label_price(language, card, venue.currency())) } " "
                                 small { @if let Some(text) = &card.description { (catalogue_text(language, text, tag)) } }
                             }
                         }
@@ -46,8 +44,14 @@ pub(super) fn section(visit: &Visit<'_>, venue: &Venue, goods: &[Good]) -> Marku
 
 async fn load(visit: &Visit<'_>) -> Result<(Venue, Good), Failure> {
     let venue = visit.venue(visit.route.parameter("venue")).await?;
-    let mut goods = visit.goods(&venue.id).await?.into_iter();
-    let card = goods.find(|good| good.id == visit.route.parameter("good") && is_on_offer(good));
+    // The cluster checks the stock of an order: a retry must find its order although that took the last card.
+    let goods = match visit.is_form() {
+        true => visit.goods(&venue.id).await?,
+        false => visit.goods_on(&venue.id, None).await?,
+    };
+    let card = goods
+        .into_iter()
+        .find(|good| good.id == visit.route.parameter("good") && is_on_offer(good));
     Ok((venue, card.ok_or(Failure::NotFound)?))
 }
 
@@ -56,13 +60,10 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     let (venue, card) = load(visit).await?;
     let (language, currency, tag) = (visit.language, venue.currency(), card.language.as_deref());
     let wish = Wish::read(visit, &card, currency);
-    let mistake = visit.field("refused").and_then(|refused| {
-        let by_museum = || Mistake::new(t!(language, "goods-refused"), "buy");
-        // The key of a form that was changed after it had been sent is used up, and this page has a new one.
-        let is_refused = !matches!(refused, "form" | "idempotency_key_reused");
-        wish.mistake(language, currency, true)
-            .or_else(|| is_refused.then(by_museum))
-    });
+    let mistake = visit
+        .field("refused")
+        .and_then(|_| wish.mistake(language, currency, true));
+    let mistake = mistake.or_else(|| extras::refusal(visit, "buy"));
     let main = html! {
         (summary(language, mistake.as_slice()))
         section {
@@ -107,17 +108,6 @@ pub(super) async fn buy(visit: &Visit<'_>) -> Outcome {
     let (venue, card) = load(visit).await?;
     let currency = venue.currency();
     let wish = Wish::read(visit, &card, currency);
-    let back = |refused: String| {
-        let fields = [wish.field(), ("refused".to_owned(), refused)];
-        Ok(visit.go_to(&with_query(visit.path(), &fields)))
-    };
-    let (Some(key), None) = (visit.key(), wish.mistake(visit.language, currency, true)) else {
-        return back("form".to_owned());
-    };
-    let wanted = json!({ "venue": venue.id, "goods": [wish.request(currency)] });
-    match visit.api.send(Method::POST, "/v1/orders", Some(key), &wanted).await {
-        Ok(OrderId { id }) => Ok(visit.go_to(&order::address(visit, &id))),
-        Err(Failure::Refused(refusal)) => back(refusal.code),
-        Err(failure) => Err(failure),
-    }
+    let is_right = wish.mistake(visit.language, currency, true).is_none();
+    extras::order_alone(visit, &venue, &[wish], is_right).await
 }

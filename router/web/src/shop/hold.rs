@@ -7,16 +7,19 @@ use rotunda_languages::t;
 use serde_json::json;
 
 use super::form::{Form, hold_button};
-use super::layout::{Frame, Mistake, hidden, notice, venue_name};
+use super::layout::{Frame, Mistake, hidden, notice};
 use super::offer::Offer;
 use super::order::{self, bill};
 use super::prices::{self, MAX_TOTAL, Party};
-use super::selection::Selection;
+use super::selection::{Selection, field_name, unit_field};
 use super::visit::{Fields, Visit, new_key, with_query};
-use super::{Outcome, people};
+use super::{Outcome, conditions};
 use crate::api::Failure;
 use crate::model::{OrderId, Slot};
 use crate::response::Response;
+
+/// The field `at` has the position of the stop that was refused, or this value.
+const GOODS: &str = "goods";
 
 pub(super) async fn place(visit: &Visit<'_>) -> Outcome {
     let offer = Offer::load(visit).await?;
@@ -28,6 +31,7 @@ pub(super) async fn place(visit: &Visit<'_>) -> Outcome {
     let Some(key) = visit
         .key()
         .filter(|_| shown.is_some() || !prices::vary(&offer))
+        .filter(|_| !has_withdrawn_unit(visit, &offer))
         .filter(|_| selection.mistakes(visit.language, &offer).is_empty())
     else {
         return Ok(visit.go_to(&with_query(&review, &fields)));
@@ -38,7 +42,14 @@ pub(super) async fn place(visit: &Visit<'_>) -> Outcome {
                 .tickets(&offer)
                 .map(|(unit, count)| (unit.id.clone(), count.into()));
             let slots: Vec<_> = selection.when.iter().map(|when| &when.slot).collect();
-            json!({ "bundle": bundle, "units": units.collect::<serde_json::Map<_, _>>(), "slots": slots })
+            let mut order =
+                json!({ "bundle": bundle, "units": units.collect::<serde_json::Map<_, _>>(), "slots": slots });
+            for (unit, _) in selection.tickets(&offer) {
+                if let Some(pax) = selection.choices.pax(unit) {
+                    order["pax"][&unit.id] = pax.into();
+                }
+            }
+            order
         }
         None => json!({ "venue": offer.home().id, "lines": selection.lines(&offer) }),
     };
@@ -53,7 +64,11 @@ pub(super) async fn place(visit: &Visit<'_>) -> Outcome {
     match visit.api.send(Method::POST, "/v1/orders", Some(key), &order).await {
         Ok(OrderId { id }) => Ok(visit.go_to(&order::address(visit, &id))),
         Err(Failure::Refused(refusal)) => {
-            let stop = refusal.pointer().strip_prefix("/slots/").unwrap_or("0").to_owned();
+            let stop = match refusal.pointer() {
+                pointer if pointer.starts_with("/goods") => GOODS,
+                pointer => pointer.strip_prefix("/slots/").unwrap_or("0"),
+            };
+            let stop = stop.to_owned();
             fields.extend([("refused".to_owned(), refusal.code), ("at".to_owned(), stop)]);
             Ok(visit.go_to(&with_query(&review, &fields)))
         }
@@ -61,31 +76,69 @@ pub(super) async fn place(visit: &Visit<'_>) -> Outcome {
     }
 }
 
+/// Whether the form asks for a ticket type that is not sold online any more. An order without it would surprise.
+fn has_withdrawn_unit(visit: &Visit<'_>, offer: &Offer) -> bool {
+    let units = offer.stops[0].product.units.iter();
+    let mut withdrawn = units.filter(|unit| offer.units.iter().all(|sold| sold.id != unit.id));
+    withdrawn.any(|unit| visit.field(&unit_field(&unit.id)).is_some_and(|count| count != "0"))
+}
+
 pub(super) async fn review(visit: &Visit<'_>) -> Outcome {
     let language = visit.language;
     let offer = Offer::load(visit).await?;
     let selection = Selection::read(visit, &offer);
     let mut mistakes = selection.mistakes(language, &offer);
-    let refused = visit.field("refused").filter(|_| mistakes.is_empty());
-    // The key of a form that was changed after it had been sent is used up, and this page has a new one.
-    if mistakes.is_empty() && matches!(refused, None | Some("idempotency_key_reused" | "price_changed")) {
-        let slot = prices::chosen_slot(visit, &offer, &selection).await?;
-        return Ok(check_your_order(visit, &offer, &selection, slot.as_ref()));
+    let is_about_goods = visit.field("at") == Some(GOODS);
+    let refused = match has_withdrawn_unit(visit, &offer) {
+        true => Some("wrong_channel"),
+        false => visit.field("refused").filter(|_| mistakes.is_empty()),
+    };
+    // The form's own page says where or when the tickets are sold.
+    if offer.units.is_empty() || refused == Some("not_on_sale") && !is_about_goods {
+        let fields = match offer.stops.iter().all(|stop| stop.product.release.is_empty()) {
+            true => selection.party_fields(&offer),
+            false => selection.fields(&offer),
+        };
+        return Ok(visit.go_to(&with_query(&offer.path(visit), &fields)));
     }
-    if refused == Some("not_on_sale") {
-        return Ok(visit.go_to(&with_query(&offer.path(visit), &selection.party_fields(&offer))));
+    // The key of a form that was changed after it had been sent is used up, and this page has a new one.
+    let may_go_on = matches!(refused, None | Some("idempotency_key_reused" | "price_changed"));
+    if mistakes.is_empty() && (may_go_on || refused == Some("invalid_amount")) {
+        let slot = prices::chosen_slot(visit, &offer, &selection).await?;
+        for (unit, _) in selection.tickets(&offer) {
+            let lowest = prices::of_unit(unit, slot.as_ref());
+            mistakes.extend(selection.choices.mistake(language, &offer, unit, Some(lowest)));
+        }
+        if may_go_on && mistakes.is_empty() {
+            return Ok(check_your_order(visit, &offer, &selection, slot.as_ref()));
+        }
     }
     let form = Form::load(visit, &offer, &selection).await?;
+    if is_about_goods && mistakes.is_empty() {
+        let wishes = form.wishes.iter();
+        mistakes.extend(wishes.filter_map(|wish| wish.mistake(language, offer.currency(), false)));
+    }
     let stop = visit.field("at").and_then(|at| at.parse().ok());
     let stop = stop.filter(|stop| *stop < offer.stops.len()).unwrap_or(0);
-    match refused {
-        None => {}
-        Some("sold_out") => return Ok(form.with_other_times(stop, true)),
-        Some("slot_in_past" | "slot_closed" | "unknown_slot") => return Ok(form.with_other_times(stop, false)),
-        Some("invalid_claim" | "claim_required") => mistakes.push(Mistake::new(t!(language, "claim-wrong"), "claim")),
-        Some("unknown_good" | "invalid_amount") => mistakes.push(Mistake::new(t!(language, "goods-refused"), "extras")),
-        Some(_) => mistakes.push(Mistake::new(t!(language, "refused"), "people")),
-    }
+    let about_day = |id: &str, rule: Option<String>| {
+        let text = format!("{} {}", t!(language, id), rule.unwrap_or_default());
+        Mistake::new(text, field_name("day", stop))
+    };
+    mistakes.push(match refused.unwrap_or_default() {
+        "wrong_channel" => Mistake::new(t!(language, "channel-refused"), "people"),
+        _ if !mistakes.is_empty() => return Ok(form.with_mistakes(&mistakes)),
+        code if is_about_goods || code == "unknown_good" => Mistake::new(t!(language, "goods-refused"), "extras"),
+        "sold_out" => return Ok(form.with_other_times(stop, true)),
+        "slot_in_past" | "slot_closed" | "unknown_slot" => return Ok(form.with_other_times(stop, false)),
+        "notice_too_short" => about_day(
+            "notice-refused",
+            conditions::notice(language, &offer.stops[stop].product),
+        ),
+        "outside_bundle_dates" => about_day("bundle-refused", offer.window.sentences(language)),
+        "invalid_claim" | "claim_required" => Mistake::new(t!(language, "claim-wrong"), "claim"),
+        "invalid_amount" => Mistake::new(t!(language, "own-price-refused"), "people"),
+        _ => Mistake::new(t!(language, "refused"), "people"),
+    });
     Ok(form.with_mistakes(&mistakes))
 }
 
@@ -98,10 +151,7 @@ fn check_your_order(visit: &Visit<'_>, offer: &Offer, selection: &Selection, slo
     fields.extend(selection.claim.clone().map(|claim| ("claim".to_owned(), claim)));
     fields.extend(prices::vary(offer).then(|| (MAX_TOTAL.to_owned(), total.to_string())));
     fields.push(("key".to_owned(), new_key()));
-    let rows = selection.tickets(offer).map(|(unit, count)| {
-        let amount = prices::of_unit(unit, slot).saturating_mul(count.into());
-        (people::counted(language, unit, &offer.units, count), amount)
-    });
+    let rows = Party { offer, selection }.bill_rows(language, slot).into_iter();
     let rows = rows.chain(selection.extras().map(|wish| wish.bill_row(language)));
     let with_extras = |tickets: i64| tickets.saturating_add(selection.extras_total());
     let (total, risen_from) = (with_extras(total), risen_from.map(with_extras));
@@ -112,9 +162,9 @@ fn check_your_order(visit: &Visit<'_>, offer: &Offer, selection: &Selection, slo
         }
         h1 { (t!(language, "check-order")) " " span { (offer.heading(language)) } }
         section {
-            @for (stop, when) in offer.stops.iter().zip(&selection.when) {
+            @for (index, (stop, when)) in offer.stops.iter().zip(&selection.when).enumerate() {
                 @if let Some(start) = when.starts_at() {
-                    h2 { (order::when(language, Some(&stop.product), start)) " " span { (venue_name(visit, &stop.venue)) } }
+                    h2 { (order::when(language, Some(&stop.product), start)) " " span { (offer.stop_heading(language, index)) } }
                 }
             }
             (bill::table(language, currency, rows.collect(), total, None))

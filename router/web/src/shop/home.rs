@@ -1,5 +1,7 @@
 //! The first page: the museums from west to east, each with its own time, and the passes for several of them.
 
+use std::collections::BTreeSet;
+
 use maud::{Markup, html};
 use rotunda_languages::t;
 
@@ -97,21 +99,27 @@ fn museum(visit: &Visit<'_>, venue: &Venue) -> Markup {
     }
 }
 
-/// The label of a pass, if all its museums are among `venues`.
+/// The label of a pass, if all its museums are among `venues` and its dates are not over.
 pub(super) fn pass(visit: &Visit<'_>, bundle: &Bundle, venues: &[&Venue]) -> Option<Markup> {
     let language = visit.language;
     let find = |id: &str| venues.iter().copied().find(|venue| venue.id == id);
-    let venues: Vec<&Venue> = bundle
+    if bundle.coming_dates.as_ref().is_some_and(Vec::is_empty) {
+        return None;
+    }
+    let mut venues: Vec<&Venue> = bundle
         .venues
         .iter()
         .map(|leg| find(&leg.venue))
         .collect::<Option<_>>()?;
+    let mut seen = BTreeSet::new();
+    venues.retain(|venue| seen.insert(venue.id.clone()));
     let price = language.price(bundle.units.first()?.price.amount, venues.first()?.currency());
     Some(html! {
         li {
             a href={ "/pass/" (language.tag) "/" (bundle.id) } target=[top(visit)] {
                 strong { bdi { (bundle.name) } } " " strong { (price) } " "
                 small { (language.list(venues.iter().map(|venue| language.isolate(&venue.name)))) }
+                @if let Some(days) = bundle.within_days { small { (t!(language, "bundle-within", count = days)) } }
                 span.marks { @for venue in &venues { (plate::mark(venue)) } }
             }
         }

@@ -5,6 +5,7 @@ use jiff::civil::Date;
 use maud::{Markup, html};
 use rotunda_languages::{Language, t};
 
+use super::release;
 use super::schedule::Schedule;
 use super::selection::DayChoice;
 use crate::model::Status;
@@ -52,12 +53,14 @@ pub(super) fn table(
                     }
                 }
             }
+            (release::of_month(language, schedule))
         }
     }
 }
 
 fn day(language: &Language, schedule: &Schedule, date: Date, link: &dyn Fn(DayChoice) -> String) -> Markup {
-    let status = match schedule.days.iter().find(|day| day.day.0 == date) {
+    let known = schedule.days.iter().find(|day| day.day.0 == date);
+    let status = match known {
         Some(day) => day.status,
         None if date < schedule.on_sale.0 => Status::Over,
         None => Status::NotOnSale,
@@ -65,8 +68,8 @@ fn day(language: &Language, schedule: &Schedule, date: Date, link: &dyn Fn(DayCh
     let content = html! { (date.day()) @if let Some(word) = word(status) { " " small { (t!(language, word)) } } };
     let current = (schedule.day == Some(date)).then_some("date");
     html! {
-        @if status.can_be_booked() {
-            a href=(link(DayChoice::Day(date))) aria-current=[current] { (content) }
+        @if status.can_be_booked() || known.is_some_and(|day| day.on_sale_at.is_some()) {
+            a class=[(!status.can_be_booked()).then_some("later")] href=(link(DayChoice::Day(date))) aria-current=[current] { (content) }
         } @else {
             span { (content) }
         }

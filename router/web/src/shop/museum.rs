@@ -6,8 +6,8 @@ use rotunda_languages::t;
 use super::layout::{Frame, catalogue_text, network_link, venue_name};
 use super::offer::sale_begins;
 use super::visit::Visit;
-use super::{Outcome, gift_card, home, opening, plate};
-use crate::model::{Product, Venue};
+use super::{Outcome, conditions, gift_card, home, opening, passes, plate, prices};
+use crate::model::{BundleVenue, Per, Product, Venue, WEB};
 use crate::response::Caching;
 
 pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
@@ -16,14 +16,21 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     let today = opening::service_day(&venue, venue.local(visit.now).datetime());
     let mut products = visit.products(&venue.id).await?;
     products.retain(|product| !opening::has_ended(product, today));
-    let goods = visit.goods(&venue.id).await?;
-    let (later, on_sale): (Vec<_>, Vec<_>) = products
+    let mut goods = visit.goods_on(&venue.id, None).await?;
+    goods.retain(|good| good.on_sale != Some(false));
+    let (online, elsewhere): (Vec<_>, Vec<_>) = products
         .iter()
+        .partition(|product| conditions::channel_of(product) == Some(WEB));
+    let (later, on_sale): (Vec<_>, Vec<_>) = online
+        .into_iter()
         .partition(|product| sale_begins(product, visit.now).is_some());
 
     // The museum goes on selling while the shards of other museums are down, then without their passes.
     let mut bundles = visit.bundles().await.unwrap_or_default();
     bundles.retain(|bundle| bundle.venues.iter().any(|leg| leg.venue == venue.id));
+    let is_offline =
+        |leg: &BundleVenue| leg.venue == venue.id && elsewhere.iter().any(|product| product.id == leg.product);
+    bundles.retain(|bundle| !bundle.venues.iter().any(is_offline));
     let mut partners: Vec<Venue> = Vec::new();
     for leg in bundles.iter().flat_map(|bundle| &bundle.venues) {
         if leg.venue != venue.id && partners.iter().all(|known| known.id != leg.venue) {
@@ -44,7 +51,8 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
             ul.labels {
                 @for product in on_sale { (label(visit, &venue, product)) }
                 @for pass in bundles.iter().filter_map(|bundle| home::pass(visit, bundle, &venues)) { (pass) }
-                @for product in later { (label(visit, &venue, product)) }
+                (passes::labels(visit, &venue, &goods))
+                @for product in later.into_iter().chain(elsewhere) { (label(visit, &venue, product)) }
             }
         }
         (gift_card::section(visit, &venue, &goods))
@@ -70,24 +78,35 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     Ok(frame.render(visit, &main))
 }
 
-/// A product with the price of its first ticket type, which is the ordinary one in most catalogues.
+/// A product with what one ticket of its first type costs, which is the ordinary one in most catalogues. One that is not
+/// sold online says where to get it; one that only resellers sell has no label.
 fn label(visit: &Visit<'_>, venue: &Venue, product: &Product) -> Markup {
-    let (language, tag) = (visit.language, product.language.as_deref());
+    const ALL_FEES: &[Per] = &[Per::Ticket, Per::Order];
+    let (language, tag, currency) = (visit.language, product.language.as_deref(), venue.currency());
+    let channel = conditions::channel_of(product);
+    let Some((channel, unit)) = channel.and_then(|channel| Some((channel, product.units_in(channel).next()?))) else {
+        return html! {};
+    };
     let begins = sale_begins(product, visit.now).map(|at| language.day_and_time(venue.local(at).datetime()));
-    let price = product
-        .units
-        .first()
-        .map(|unit| super::prices::list_price(language, product, unit, venue.currency()));
+    let (_, fees) = prices::of_one_ticket(product, unit, channel, ALL_FEES);
+    let condition = conditions::sold_elsewhere(language, product).or_else(|| conditions::notice(language, product));
+    let content = html! {
+        strong { (catalogue_text(language, &product.name, tag)) } " "
+        strong { (prices::list_price(language, product, unit, channel, ALL_FEES, currency)) } " "
+        small {
+            @if let Some(text) = &product.description { (catalogue_text(language, text, tag)) " " }
+            @if fees > 0 { (t!(language, "fees-included", amount = language.price(fees, currency))) " " }
+            @if let Some(text) = condition { (text) " " }
+            @if let Some(dates) = opening::dates_of(language, product) { (dates) " " }
+            @if let Some(when) = &begins { (t!(language, "on-sale-from", when = when)) }
+        }
+    };
     html! {
         li {
-            a.later[begins.is_some()] href={ (visit.museum_address(&venue.id)) "/" (product.id) } {
-                strong { (catalogue_text(language, &product.name, tag)) } " "
-                strong { (price.unwrap_or_default()) } " "
-                small {
-                    @if let Some(text) = &product.description { (catalogue_text(language, text, tag)) " " }
-                    @if let Some(dates) = opening::dates_of(language, product) { (dates) " " }
-                    @if let Some(when) = &begins { (t!(language, "on-sale-from", when = when)) }
-                }
+            @if channel == WEB {
+                a.later[begins.is_some()] href={ (visit.museum_address(&venue.id)) "/" (product.id) } { (content) }
+            } @else {
+                p.later { (content) }
             }
         }
     }

@@ -1,13 +1,14 @@
-//! What a form sells: one product of a museum, or a pass with one product at each of several museums.
+//! What a form sells: one product of a museum, or a bundle of several. Pages call a bundle a pass.
 
 use jiff::Timestamp;
-use maud::Markup;
-use rotunda_languages::{Currency, Language};
+use maud::{Markup, html};
+use rotunda_languages::{Currency, Language, t};
 
 use super::layout::catalogue_text;
 use super::visit::{Fields, Visit};
+use super::window::Window;
 use crate::api::Failure;
-use crate::model::{Good, GoodKind, Product, Unit, Venue};
+use crate::model::{BundleUnit, Good, GoodKind, Product, Unit, Venue, WEB};
 
 /// A product at its museum.
 pub(super) struct Stop {
@@ -30,6 +31,9 @@ pub(super) struct Offer {
     pub(super) pass: Option<(String, String)>,
     /// At least one.
     pub(super) stops: Vec<Stop>,
+    /// The days that the bundle allows.
+    pub(super) window: Window,
+    /// The units that are sold online.
     pub(super) units: Vec<Unit>,
     /// The items and donations of the first museum that can be bought with the tickets.
     pub(super) goods: Vec<Good>,
@@ -49,7 +53,7 @@ impl Offer {
         offer.goods = visit.goods(&offer.home().id).await?;
         offer
             .goods
-            .retain(|good| good.online && good.kind != GoodKind::GiftCard);
+            .retain(|good| good.online && matches!(good.kind, GoodKind::Item | GoodKind::Donation));
         Ok(offer)
     }
 
@@ -58,7 +62,8 @@ impl Offer {
         let stop = Stop::load(visit, venue, product).await?;
         Ok(Self {
             pass: None,
-            units: stop.product.units.clone(),
+            window: Window::default(),
+            units: stop.product.units_in(WEB).cloned().collect(),
             stops: vec![stop],
             goods: Vec::new(),
         })
@@ -74,22 +79,30 @@ impl Offer {
         }
         // A unit of a pass is described by its unit at the first museum.
         let first = &stops.first().ok_or(Failure::NotFound)?.product;
-        let units = bundle.units.iter().filter_map(|unit| {
+        let is_online = |unit: &&BundleUnit| {
+            let mut legs = stops.iter().zip(&unit.legs);
+            legs.all(|(stop, id)| stop.product.units_in(WEB).any(|own| own.id == *id))
+        };
+        let units = bundle.units.iter().filter(is_online).filter_map(|unit| {
             let own = first.units.iter().find(|own| unit.legs.first() == Some(&own.id))?;
             let companions = bundle.units.iter().filter(|other| {
                 let at_first = other.legs.first();
                 at_first.is_some_and(|id| own.accompanied_by.contains(id))
             });
+            let allowance = |other: &BundleUnit| Some((other.id.clone(), *own.max_per.get(other.legs.first()?)?));
             // An order of a pass cannot carry a claim.
             own.requires.is_none().then(|| Unit {
                 id: unit.id.clone(),
                 price: unit.price,
+                suggested_price: None,
+                max_per: bundle.units.iter().filter_map(allowance).collect(),
                 accompanied_by: companions.map(|other| other.id.clone()).collect(),
                 ..own.clone()
             })
         });
         Ok(Self {
             units: units.collect(),
+            window: Window::of(&bundle),
             pass: Some((bundle.id, bundle.name)),
             stops,
             goods: Vec::new(),
@@ -116,6 +129,25 @@ impl Offer {
             .as_deref()
             .filter(|_| self.pass.is_none());
         catalogue_text(language, self.name(), tag)
+    }
+
+    /// Whether the bundle has another product at the museum of this stop.
+    pub(super) fn shares_museum(&self, index: usize) -> bool {
+        let venue = &self.stops[index].venue.id;
+        self.stops.iter().filter(|stop| stop.venue.id == *venue).count() > 1
+    }
+
+    /// The name that tells a stop from the others: its museum's, or else its product's.
+    pub(super) fn stop_heading(&self, language: &Language, index: usize) -> Markup {
+        let Stop { venue, product } = &self.stops[index];
+        let museum = catalogue_text(language, &venue.name, venue.language.as_deref());
+        if !self.shares_museum(index) {
+            return museum;
+        }
+        html! {
+            @if self.stops.iter().any(|stop| stop.venue.id != venue.id) { (museum) (t!(language, "list-separator")) }
+            (catalogue_text(language, &product.name, product.language.as_deref()))
+        }
     }
 
     /// The smallest and the largest number of tickets in one order.

@@ -13,6 +13,7 @@ mod goods;
 pub(super) mod held;
 pub(super) mod invoices;
 pub(super) mod lookup;
+mod passes;
 pub(super) mod pay;
 mod terms;
 mod tickets;
@@ -26,9 +27,9 @@ use serde_json::json;
 use super::layout::{Frame, catalogue_text, notice};
 use super::selection::{field_name, unit_field};
 use super::visit::{Fields, Visit, checked, with_query};
-use super::{Outcome, extras, people};
+use super::{Outcome, choices, extras, people};
 use crate::api::Failure;
-use crate::model::{Good, Item, Moment, Order, OrderStatus, Product, Unit, Venue};
+use crate::model::{Bundle, Good, Item, Moment, Order, OrderStatus, Product, Unit, Venue};
 use crate::response::Response;
 
 /// The texts that the field `note` of an order's address may name. A form that was refused leads there.
@@ -110,6 +111,7 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     let mut purchase = Purchase::of(visit, order).await?;
     purchase.documents = invoices::for_order_page(visit, &purchase).await;
     goods::look_up_gift_cards(visit, &mut purchase).await;
+    passes::look_up_museums(visit, &mut purchase).await;
     Ok(match purchase.order.status {
         OrderStatus::Done if purchase.entries().is_empty() => goods::page(visit, &purchase),
         OrderStatus::Done => tickets::page(visit, &purchase, is_payment_unknown || is_processing),
@@ -130,6 +132,10 @@ struct Purchase {
     museums: Vec<(Venue, Vec<Product>)>,
     /// The goods of the first museum; empty if the order has none.
     goods: Vec<Good>,
+    /// The museums that admit the order's passes, for the page that shows them.
+    pass_museums: Vec<Venue>,
+    /// The bundle of an unpaid order, if its items alone do not say how to fill in its form.
+    bundle: Option<Bundle>,
     /// The invoices and credit notes, for the pages that show them.
     documents: Vec<invoices::Document>,
     /// The questions of an open order, and the names on sold tickets.
@@ -160,9 +166,24 @@ impl Purchase {
             Some(_) if order.goods.is_empty() => Vec::new(),
             Some((home, _)) => visit.goods(&home.id).await?,
         };
+        let is_unclear = |items: &[Item]| {
+            items
+                .iter()
+                .any(|item| item.pax.is_some() || item.product != items[0].product)
+        };
+        let mut bundle = None;
+        if let Some(id) = &order.bundle
+            && order.status != OrderStatus::Done
+            && order.legs.iter().any(|leg| is_unclear(&leg.items))
+        {
+            let bundles = visit.bundles().await.unwrap_or_default();
+            bundle = bundles.into_iter().find(|bundle| bundle.id == *id);
+        }
         let mut purchase = Self {
             order,
             museums,
+            bundle,
+            pass_museums: Vec::new(),
             goods,
             documents: Vec::new(),
             answers: answers::Answers::default(),
@@ -214,7 +235,11 @@ impl Purchase {
     /// The form that offers what this order has: its path, and the fields that name the offer and the choices. `None`
     /// if the order was not made by such a form.
     fn as_form(&self, visit: &Visit<'_>) -> Option<(String, Fields)> {
-        let (entries, language) = (self.entries(), visit.language.tag);
+        let (mut entries, language, digits) = (self.entries(), visit.language.tag, self.currency().digits);
+        entries.sort_by_key(|entry| {
+            let mut stops = self.bundle.iter().flat_map(|bundle| &bundle.venues);
+            stops.position(|stop| stop.venue == entry.venue.id && stop.product == entry.items[0].product)
+        });
         let field = |name: &str, value: &str| (name.to_owned(), value.to_owned());
         let slots = entries.iter().enumerate();
         let mut fields: Fields = slots
@@ -225,12 +250,26 @@ impl Purchase {
             (Some(bundle), _) => {
                 fields.push(field("bundle", bundle));
                 fields.extend(self.order.units.iter().map(|(unit, number)| count(unit, *number)));
+                for unit in self.bundle.iter().flat_map(|bundle| &bundle.units) {
+                    let items = entries
+                        .first()?
+                        .items
+                        .iter()
+                        .filter(|item| unit.legs.first() == Some(&item.unit));
+                    fields.extend(items.flat_map(|item| choices::fields_of_item(&unit.id, item, digits)));
+                }
                 format!("/pass/{language}/{bundle}")
             }
             (None, [entry]) => {
                 let (venue, product) = (&entry.venue.id, &entry.product?.id);
                 fields.extend([field("venue", venue), field("product", product)]);
                 fields.extend(entry.items.iter().map(|item| count(&item.unit, item.quantity)));
+                fields.extend(
+                    entry
+                        .items
+                        .iter()
+                        .flat_map(|item| choices::fields_of_item(&item.unit, item, digits)),
+                );
                 format!("/shop/{language}/{venue}/{product}")
             }
             _ => return None,
@@ -255,6 +294,13 @@ impl Entry<'_> {
 
     fn is_day_pass(&self) -> bool {
         self.product.is_some_and(Product::is_day_pass)
+    }
+
+    /// Whether the order has another product at this museum.
+    fn shares_museum(&self, purchase: &Purchase) -> bool {
+        let legs = purchase.order.legs.iter().filter(|leg| leg.venue == self.venue.id);
+        legs.flat_map(|leg| &leg.items)
+            .any(|item| item.product != self.items[0].product)
     }
 
     fn product_name(&self) -> &str {
@@ -285,7 +331,11 @@ impl Entry<'_> {
 
     fn counted(&self, language: &Language, item: &Item) -> String {
         self.with_unit(&item.unit, |unit, all| {
-            people::counted(language, unit, all, item.quantity)
+            language.with_people(
+                people::counted(language, unit, all, item.quantity),
+                item.quantity,
+                item.pax,
+            )
         })
     }
 }

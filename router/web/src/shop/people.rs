@@ -5,16 +5,16 @@ use rotunda_languages::{Language, UnitNaming, t};
 
 use super::layout::catalogue_text;
 use super::offer::Offer;
-use super::prices;
 use super::selection::{Selection, unit_field};
-use crate::model::Unit;
+use super::{conditions, fees, prices};
+use crate::model::{Per, Unit, WEB};
 
 /// A number of each plural category of the shop's languages. `form.js` has the same list.
 const PLURAL_SAMPLES: [u32; 5] = [1, 2, 3, 11, 100];
 
 /// Whether few visitors need this unit, so that the form folds it away.
 pub(super) fn is_special(unit: &Unit) -> bool {
-    unit.requires.is_some() || (unit.kind == "OTHER" && unit.price.amount == 0)
+    unit.requires.is_some() || (unit.kind == "OTHER" && unit.price.amount == 0 && unit.suggested_price.is_none())
 }
 
 /// `all` are the units of the same product.
@@ -38,6 +38,18 @@ pub(super) fn counted(language: &Language, unit: &Unit, all: &[Unit], count: u32
     language.unit_counter(naming(unit, all))(count).into_owned()
 }
 
+/// `up to 1 for 10 pupils`, for each unit that allows tickets of this one.
+pub(super) fn allowances(language: &Language, offer: &Offer, unit: &Unit) -> Vec<String> {
+    let allowance = |other: &Unit| {
+        let ratio = unit.max_per.get(&other.id)?;
+        let mut multiples = (1..=10_000_u32).map(|per| (ratio * f64::from(per), per));
+        let (count, per) = multiples.find(|(count, _)| (count - count.round()).abs() < 1e-6)?;
+        let others = counted(language, other, &offer.units, per);
+        Some(t!(language, "up-to-per", count = count.round() as u32, others = others).into_owned())
+    };
+    offer.units.iter().filter_map(allowance).collect()
+}
+
 /// `2 adults, 1 child`, in the element that `form.js` keeps up to date.
 pub(super) fn answer(language: &Language, offer: &Offer, selection: &Selection) -> Markup {
     let tickets = selection.tickets(offer);
@@ -55,7 +67,7 @@ pub(super) fn fields(language: &Language, offer: &Offer, selection: &Selection) 
     let rows = offer.units.iter().zip(&selection.party);
     let (special, ordinary): (Vec<_>, Vec<_>) = rows.partition(|(unit, _)| is_special(unit));
     let list = |rows: &[(&Unit, &Option<u32>)]| {
-        html! { ul.people { @for (unit, count) in rows { (row(language, offer, unit, **count)) } } }
+        html! { ul.people { @for (unit, count) in rows { (row(language, offer, unit, **count)) (selection.choices.rows(language, offer, unit)) } } }
     };
     let is_open = ordinary.is_empty() || special.iter().any(|(_, count)| **count != Some(0));
     html! {
@@ -73,6 +85,8 @@ pub(super) fn fields(language: &Language, offer: &Offer, selection: &Selection) 
                 }
             }
         }
+        (fees::sentences(language, offer))
+        @if let Some(text) = conditions::units_at_counter(language, offer) { p.quiet { (text) } }
     }
 }
 
@@ -85,7 +99,7 @@ fn row(language: &Language, offer: &Offer, unit: &Unit, count: Option<u32>) -> M
         li {
             label for=(field) {
                 b { (catalogue_text(language, &name, tag)) } " "
-                span.quiet { (conditions(language, offer, unit)) }
+                span.quiet { (facts(language, offer, unit)) }
             }
             span.step {
                 button type="button" data-step="-1" aria-label=(t!(language, "fewer", unit = &isolated)) { "−" }
@@ -98,7 +112,7 @@ fn row(language: &Language, offer: &Offer, unit: &Unit, count: Option<u32>) -> M
 }
 
 /// `13 to 17 years, €7`. The catalogue's description replaces the ages.
-fn conditions(language: &Language, offer: &Offer, unit: &Unit) -> Markup {
+fn facts(language: &Language, offer: &Offer, unit: &Unit) -> Markup {
     let ages = match (unit.min_age, unit.max_age) {
         _ if unit.description.is_some() => None,
         (Some(min), Some(max)) => Some(t!(language, "ages", min = min, max = max)),
@@ -106,14 +120,31 @@ fn conditions(language: &Language, offer: &Offer, unit: &Unit) -> Markup {
         (None, Some(max)) => Some(t!(language, "ages-up-to", max = max)),
         _ => None,
     };
-    let persons = (unit.pax > 1).then(|| t!(language, "persons", count = unit.pax));
+    let persons = match unit.max_pax {
+        Some(max) => Some(t!(language, "persons-range", min = unit.pax, max = max)),
+        None => (unit.pax > 1).then(|| t!(language, "persons", count = unit.pax)),
+    };
     let proof = unit.id_required.then(|| t!(language, "with-proof"));
     let facts = [ages, persons, proof].into_iter().flatten().map(Into::into);
     let price = match offer.pass {
         Some(_) => language.price(unit.price.amount, offer.currency()),
-        None => prices::list_price(language, &offer.stops[0].product, unit, offer.currency()),
+        None => prices::list_price(
+            language,
+            &offer.stops[0].product,
+            unit,
+            WEB,
+            &[Per::Ticket],
+            offer.currency(),
+        ),
     };
-    let facts = language.list(facts.chain([price]));
+    let group = prices::group_size(offer, Some(unit)).filter(|_| unit.price.amount > 0);
+    let group = group.map(|count| t!(language, "group-price", count = count).into_owned());
+    let facts = language.list(
+        facts
+            .chain(allowances(language, offer, unit))
+            .chain([price])
+            .chain(group),
+    );
     html! {
         @if let Some(text) = &unit.description {
             (catalogue_text(language, text.trim_end_matches(['.', '。']), unit.language.as_deref()))

@@ -1,16 +1,17 @@
 //! What a visitor has chosen in a form, read from its fields and checked against the offer.
 //!
 //! The fields are `n.UNIT` for the number of tickets of a type, `day` and `slot` for the first museum, `day2` and
-//! `slot2` for the second and so on, and `claim`. `extras` reads those of goods.
+//! `slot2` for the second and so on, and `claim`. `choices` reads further ones of tickets, and `extras` those of goods.
 
 use jiff::civil::Date;
 use rotunda_languages::{Language, t};
 
+use super::choices::Choices;
 use super::extras::Wish;
 use super::layout::Mistake;
 use super::offer::Offer;
 use super::visit::{Fields, Visit};
-use super::{opening, people};
+use super::{opening, people, prices};
 use crate::model::{Moment, Unit};
 
 /// The day that a form shows.
@@ -67,6 +68,7 @@ pub(super) struct Selection {
     pub(super) party: Vec<Option<u32>>,
     /// False if `party` is only the form's suggestion.
     pub(super) has_party: bool,
+    pub(super) choices: Choices,
     pub(super) claim: Option<String>,
     /// For each good of the offer.
     pub(super) wishes: Vec<Wish>,
@@ -115,7 +117,7 @@ impl Selection {
         let suggested = offer
             .units
             .iter()
-            .position(|unit| !people::is_special(unit) && unit.accompanied_by.is_empty());
+            .position(|unit| !people::is_special(unit) && unit.accompanied_by.is_empty() && unit.max_per.is_empty());
         let party = offer
             .units
             .iter()
@@ -131,6 +133,7 @@ impl Selection {
             when: when.collect(),
             party: party.collect(),
             has_party,
+            choices: Choices::read(visit, offer),
             claim: visit.field("claim").map(str::to_owned),
         }
     }
@@ -142,7 +145,9 @@ impl Selection {
     }
 
     pub(super) fn persons(&self, offer: &Offer) -> u32 {
-        let persons = self.tickets(offer).map(|(unit, count)| count.saturating_mul(unit.pax));
+        let persons = self
+            .tickets(offer)
+            .map(|(unit, count)| count.saturating_mul(self.choices.pax(unit).unwrap_or(unit.pax)));
         persons.fold(0, u32::saturating_add)
     }
 
@@ -161,6 +166,7 @@ impl Selection {
         let tickets = self.tickets(offer).filter(|_| self.has_party);
         tickets
             .map(|(unit, count)| (unit_field(&unit.id), count.to_string()))
+            .chain(self.tickets(offer).flat_map(|(unit, _)| self.choices.fields(unit)))
             .chain(self.extras().map(Wish::field))
             .collect()
     }
@@ -179,6 +185,7 @@ impl Selection {
     pub(super) fn lines(&self, offer: &Offer) -> Vec<serde_json::Value> {
         let line = |(unit, quantity): (&Unit, u32)| {
             let mut line = serde_json::json!({ "slot": self.when[0].slot, "unit": unit.id, "quantity": quantity });
+            self.choices.add_to(&mut line, unit, offer.currency());
             if let (Some(_), Some(claim)) = (&unit.requires, &self.claim) {
                 line["claim"] = claim.as_str().into();
             }
@@ -191,12 +198,23 @@ impl Selection {
     /// visitor's language.
     pub(super) fn mistakes(&self, language: &Language, offer: &Offer) -> Vec<Mistake> {
         let mut mistakes = self.party_mistakes(language, offer);
+        for (unit, _) in self.tickets(offer) {
+            let lowest = (!prices::vary(offer)).then_some(unit.price.amount);
+            mistakes.extend(self.choices.mistake(language, offer, unit, lowest));
+        }
         for (index, _) in self.when.iter().enumerate().filter(|(_, when)| when.slot.is_none()) {
             mistakes.push(Mistake::new(t!(language, "choose-time"), field_name("time", index)));
         }
         let wishes = self.wishes.iter();
         mistakes.extend(wishes.filter_map(|wish| wish.mistake(language, offer.currency(), false)));
         mistakes
+    }
+
+    /// How many tickets of a unit with `max_per` the other tickets allow.
+    fn allowance(&self, offer: &Offer, unit: &Unit) -> u32 {
+        let share = |(other, count): (&Unit, u32)| Some(unit.max_per.get(&other.id)? * f64::from(count));
+        // Three thirds must make a whole.
+        (self.tickets(offer).filter_map(share).sum::<f64>() + 1e-9) as u32
     }
 
     fn party_mistakes(&self, language: &Language, offer: &Offer) -> Vec<Mistake> {
@@ -218,6 +236,13 @@ impl Selection {
                         .filter(|other| unit.accompanied_by.contains(&other.id));
                     let others = language.list(others.map(name));
                     add(t!(language, "not-accompanied", unit = name(unit), others = others));
+                }
+                (Some(count), _) if !unit.max_per.is_empty() && count > self.allowance(offer, unit) => {
+                    let (rule, max) = (
+                        language.list(people::allowances(language, offer, unit)),
+                        self.allowance(offer, unit),
+                    );
+                    add(t!(language, "too-many-per", unit = name(unit), rule = rule, max = max));
                 }
                 _ if unit.requires.is_some() && self.claim.is_none() => {
                     mistakes.push(Mistake::new(t!(language, "claim-missing", unit = name(unit)), "claim"));

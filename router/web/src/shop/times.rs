@@ -4,11 +4,11 @@ use maud::{Markup, html};
 use rotunda_languages::{Language, t};
 
 use super::layout::GAP;
-use super::month;
 use super::offer::Stop;
 use super::prices::Party;
 use super::schedule::Schedule;
 use super::selection::field_name;
+use super::{month, release};
 use crate::model::{Moment, Slot, Status};
 
 /// With more slots in a day, wide screens show eight in a row instead of four.
@@ -34,6 +34,12 @@ pub(super) struct Times<'a> {
 impl Times<'_> {
     fn can_be_chosen(&self, slot: &Slot) -> bool {
         slot.status.can_be_booked() || self.own == Some(&slot.id)
+    }
+
+    /// Whether the day is sold out online, and the museum keeps places for its counter.
+    fn has_places_at_counter(&self) -> bool {
+        let is_sold_out = self.schedule.slots.iter().any(|slot| slot.status == Status::SoldOut);
+        is_sold_out && self.stop.product.keep.contains_key("counter")
     }
 
     /// A day's only slot is chosen without asking.
@@ -109,7 +115,9 @@ impl Times<'_> {
             div.slots id=(id) data-gone=(t!(language, "time-gone")) {
                 @if !self.schedule.has_free_slot() && self.own.is_none() {
                     p { (t!(language, if self.schedule.day.is_some() { "no-times" } else { "no-days" })) }
+                    @if self.has_places_at_counter() { p { (t!(language, "kept-at-museum")) } }
                 }
+                @if let Some(text) = release::of_day(language, &self.stop.venue, self.schedule) { p { (text) } }
                 @if self.stop.product.is_day_pass() {
                     (buttons(slots))
                 } @else {

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use http::header::{HOST, ORIGIN};
 use http::{Method, Request, StatusCode};
 use jiff::Timestamp;
+use jiff::civil::Date;
 use rotunda_languages::{LANGUAGES, Language};
 
 use crate::api::{Api, Client, Failure};
@@ -62,7 +63,7 @@ impl<'a> Visit<'a> {
                 language,
                 cache: &site.responses,
             },
-            now: Timestamp::now(),
+            now: api.now(),
             page,
             language,
             settings: &site.settings,
@@ -160,6 +161,23 @@ impl<'a> Visit<'a> {
         Ok(self.api.get_recent::<Goods>(&path).await?.goods)
     }
 
+    /// The goods with what is left of them for a visit on `day`, or without one for a sale today.
+    pub(super) async fn goods_on(&self, venue: &str, day: Option<Date>) -> Result<Vec<Good>, Failure> {
+        let goods = self.goods(venue).await?;
+        if !goods.iter().any(|good| good.online && good.is_limited()) {
+            return Ok(goods);
+        }
+        let day = day.map_or("today".to_owned(), |day| day.to_string());
+        let path = format!("/v1/venues/{venue}/goods?day={day}");
+        // The page after a refusal must know the stock that caused it.
+        let of_day: Result<Goods, _> = match self.page.is_shared() {
+            true => self.api.get_recent(&path).await,
+            false => self.api.get(&path).await,
+        };
+        // A page is worth showing without the stock, which needs the museum's shard. The hold checks it.
+        Ok(of_day.map_or(goods, |of_day| of_day.goods))
+    }
+
     /// The bundles that can be ordered: those in one currency, whose id no other network uses.
     pub(super) async fn bundles(&self) -> Result<Vec<Bundle>, Failure> {
         let Bundles { mut bundles } = self.api.get("/v1/bundles").await?;
@@ -178,7 +196,9 @@ pub(super) fn checked(id: &str) -> Result<&str, Failure> {
 /// Whether a shared page reads this field. Others, such as those of advertising links, must not split the cache.
 fn is_shared(name: &str) -> bool {
     matches!(name, "q" | "network" | "cursor")
-        || ["n.", "g.", "day", "slot"].iter().any(|start| name.starts_with(start))
+        || ["n.", "p.", "a.", "g.", "day", "slot"]
+            .iter()
+            .any(|start| name.starts_with(start))
 }
 
 pub(super) fn with_query(path: &str, fields: &[(impl AsRef<str>, impl AsRef<str>)]) -> String {

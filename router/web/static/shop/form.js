@@ -8,6 +8,9 @@ import { fetchPage, fieldsOf, newKey, recall, remember } from './shop.js';
 /** How often the times are fetched again. */
 const REFRESH_MS = 15_000;
 
+/** The prices for a group are fetched when its size has not changed for this long. */
+const GROUP_DELAY_MS = 300;
+
 /** `data-counts` of a number field has a text for each of these numbers; see `people.rs`. */
 const PLURAL_SAMPLES = [1, 2, 3, 11, 100];
 
@@ -17,10 +20,25 @@ const GAP = '\ufffc';
 const form = /** @type {HTMLFormElement} */ (document.querySelector('#choice'));
 const numbers = /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll('input[name^="n."]')]);
 const extras = /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll('#extras input')]);
+const choices = /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll('.detail input')]);
+const limit = /** @type {HTMLInputElement | null} */ (document.getElementById('max-total'));
 const plurals = new Intl.PluralRules(document.documentElement.lang);
 
 /** @param {HTMLInputElement} input */
 const countOf = (input) => Math.max(0, Math.floor(input.valueAsNumber) || 0);
+
+/**
+ * The party as a query, if it is large enough for a group price; otherwise empty.
+ * @param {(input: HTMLInputElement) => number} [count]
+ */
+function group(count = countOf) {
+  const isGroup = numbers.reduce((sum, input) => sum + count(input), 0) >= Number(limit?.dataset.group);
+  return isGroup ? numbers.map((input) => `&${input.name}=${count(input)}`).join('') : '';
+}
+
+/** The group whose prices the times have. */
+let pricedGroup = group((input) => Number(input.defaultValue));
+let groupTimer = 0;
 
 /**
  * `2 adults`.
@@ -57,34 +75,54 @@ function money({ dataset }, amount, isShort) {
 }
 
 /**
- * What the party pays at a time, or else by the list prices.
+ * What the party pays at a time, or else by the list prices. `fees.rs` adds the fees by the same rule.
  * @param {HTMLElement | null} time
  */
 function totalAt(time) {
   const prices = new URLSearchParams(time?.dataset.prices);
-  return numbers.reduce(
-    (sum, input) => sum + countOf(input) * Number(prices.get(input.name) ?? input.dataset.price),
-    0,
-  );
+  const tickets = numbers.map((input) => {
+    const named = choices.find(({ name }) => name === input.name.replace('n.', 'a.'));
+    const own = named && amountOf(named.value.trim() || named.placeholder, Number(named.dataset.digits));
+    return { count: countOf(input), price: own ?? Number(prices.get(input.name) ?? input.dataset.price) };
+  });
+  let total = tickets.reduce((sum, { count, price }) => sum + count * price, 0);
+  for (const { dataset } of /** @type {NodeListOf<HTMLElement>} */ (form.querySelectorAll('[data-fee]'))) {
+    const charged = tickets.reduce((sum, { count, price }) => (price || 'alsoFree' in dataset ? sum + count : sum), 0);
+    total += Number(dataset.fee) * ('once' in dataset ? Math.min(charged, 1) : charged);
+  }
+  return total;
 }
 
 /**
- * What a field for goods adds to the total, in minor units. `amount.rs` reads typed amounts by the same rule.
+ * What a field for goods adds to the total, in minor units.
  * @param {HTMLInputElement} input
  * @param {number} digits
  */
 function extraOf(input, digits) {
   if (input.type === 'number') return countOf(input) * Number(input.dataset.price);
   if (input.type === 'radio') return input.checked ? Number(input.value) : 0;
-  const typed = input.value.normalize('NFKC').replace(/[٠-٩۰-۹]/g, (digit) => String(digit.charCodeAt(0) % 16));
+  return amountOf(input.value, digits);
+}
+
+/**
+ * A typed amount in minor units. `amount.rs` reads it by the same rule.
+ * @param {string} text
+ * @param {number} digits
+ */
+function amountOf(text, digits) {
+  const typed = text.normalize('NFKC').replace(/[٠-٩۰-۹]/g, (digit) => String(digit.charCodeAt(0) % 16));
   const [, whole, decimals] = typed.match(`^(.*?)(?:[.,٫](\\d{0,${digits}}))?[^\\d]*$`) ?? [];
   return Number(whole?.replace(/\D/g, '') + (decimals ?? '').padEnd(digits, '0')) || 0;
 }
 
 /** Shows the total. If prices depend on the time, also shows that of each time, and sends the chosen one. */
 function showPrices() {
-  const limit = /** @type {HTMLInputElement | null} */ (document.getElementById('max-total'));
-  const chosen = /** @type {HTMLElement | null} */ (form.querySelector(':checked + span .price'));
+  const arePricesKnown = group() === pricedGroup;
+  clearTimeout(groupTimer);
+  if (!arePricesKnown) groupTimer = setTimeout(refreshTimes, GROUP_DELAY_MS);
+  const chosen = /** @type {HTMLElement | null} */ (
+    arePricesKnown ? form.querySelector(':checked + span .price') : null
+  );
   const total = document.getElementById('total');
   const goods = extras.reduce((sum, input) => sum + extraOf(input, Number(total?.dataset.digits)), 0);
   if (total) write(total, limit && !chosen ? '–' : money(total, totalAt(chosen) + goods));
@@ -92,7 +130,7 @@ function showPrices() {
   Object.assign(limit, { value: totalAt(chosen), disabled: !chosen });
   for (const time of /** @type {NodeListOf<HTMLElement>} */ (form.querySelectorAll('.price'))) {
     const text = totalAt(time) ? money(limit, totalAt(time), true) : limit.dataset.free;
-    write(time, numbers.some(countOf) ? text : '');
+    write(time, numbers.some(countOf) ? (arePricesKnown ? text : '–') : '');
   }
 }
 
@@ -115,7 +153,7 @@ function step(event) {
   const input = button?.parentElement?.querySelector('input');
   if (!button || !input) return;
   const count = countOf(input) + Number(button.getAttribute('data-step'));
-  input.value = String(Math.min(Math.max(count, 0), Number(input.max)));
+  input.value = String(Math.min(Math.max(count, Number(input.min)), Number(input.max)));
   showAnswers();
 }
 
@@ -130,6 +168,9 @@ function keepChoices(event) {
   // With the suggested numbers the address stays the one that all visitors share.
   if (numbers.some((input) => input.value !== input.defaultValue)) {
     for (const input of numbers) address.searchParams.set(input.name, String(countOf(input)));
+  }
+  for (const { name, value, defaultValue } of choices) {
+    if (value !== defaultValue) address.searchParams.set(name, value);
   }
   for (const input of extras) address.searchParams.delete(input.name);
   for (const [name, value] of fieldsOf(form)) {
@@ -184,16 +225,22 @@ function replaceTimes(times, fresh) {
 }
 
 async function refreshTimes() {
+  // The nearest times after a refusal belong to that refusal.
+  if (document.getElementById('near') || !form.querySelector('.slots')) return;
+  const [party, path] = [group(), limit?.dataset.form];
+  const address = path ? `${path}?day=${fieldsOf(form).get('day')}${party}` : location.href;
   const isBusy = () => document.hidden || form.hasAttribute('aria-busy');
-  const fresh = isBusy() ? null : await fetchPage(location.href);
+  const fresh = isBusy() ? null : await fetchPage(address);
   // An address without a day may show another day by now.
   const daysOf = (/** @type {ParentNode} */ page) =>
     [...page.querySelectorAll('input[name^=day]')].map((input) => input.getAttribute('value')).join();
-  if (!fresh || isBusy() || daysOf(fresh) !== daysOf(form)) return;
+  if (!fresh || isBusy() || daysOf(fresh) !== daysOf(form) || party !== group()) return;
+  pricedGroup = party;
   for (const times of form.querySelectorAll('.slots')) {
     const freshTimes = fresh.getElementById(times.id);
     if (freshTimes) replaceTimes(times, freshTimes);
   }
+  showPrices();
 }
 
 form.addEventListener('click', step);
@@ -208,7 +255,6 @@ addEventListener('pageshow', (event) => {
   if (event.persisted) form.querySelector('input[name=key]')?.remove();
   showAnswers();
 });
-// The nearest times after a refusal belong to that refusal.
-if (!document.getElementById('near')) setInterval(refreshTimes, REFRESH_MS);
+setInterval(refreshTimes, REFRESH_MS);
 // The visitor may have filled in the form before this script arrived.
 showAnswers();

@@ -4,7 +4,8 @@ use maud::{Markup, html};
 use rotunda_languages::{Currency, Language, t};
 
 use super::{Purchase, codes};
-use crate::model::OrderStatus;
+use crate::model::{FeeLine, OrderStatus};
+use crate::shop::extras;
 use crate::shop::layout::venue_name;
 use crate::shop::visit::Visit;
 
@@ -53,6 +54,17 @@ pub(super) fn headings(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
     }
 }
 
+/// The name is in the visitor's language, or the one of the sale if the catalogue has dropped the fee.
+fn fee_row(language: &Language, purchase: &Purchase, line: &FeeLine) -> (String, i64) {
+    let products = purchase.entries().into_iter().filter_map(|entry| entry.product);
+    let known = products
+        .flat_map(|product| &product.fees)
+        .find(|fee| fee.id == line.fee);
+    let own = language.fee_name(&line.fee);
+    let name = own.as_deref().unwrap_or(known.map_or(&line.name, |fee| &fee.name));
+    (extras::counted(language, name, line.quantity), line.total.amount)
+}
+
 /// The slots and the bill of an order.
 pub(super) fn section(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
     let (language, order) = (visit.language, &purchase.order);
@@ -60,10 +72,15 @@ pub(super) fn section(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
     for entry in purchase.entries() {
         for item in &entry.items {
             let museum = (purchase.museums.len() > 1).then(|| language.isolate(&entry.venue.name));
-            let text = language.list([entry.counted(language, item)].into_iter().chain(museum));
+            let product = entry
+                .shares_museum(purchase)
+                .then(|| language.isolate(entry.product_name()));
+            let text = language.list([entry.counted(language, item)].into_iter().chain(museum).chain(product));
             rows.push((text, item.total.amount));
         }
     }
+    let fees = order.fees.iter().filter(|fee| !fee.cancelled);
+    rows.extend(fees.map(|fee| fee_row(language, purchase, fee)));
     rows.extend(super::goods::bill_rows(language, purchase));
     html! {
         section {

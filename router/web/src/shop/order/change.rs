@@ -15,10 +15,11 @@ use crate::response::Response;
 use crate::shop::form::Form;
 use crate::shop::layout::{Frame, Mistake, hidden, send_status, summary, venue_name};
 use crate::shop::offer::Offer;
+use crate::shop::prices::Party;
 use crate::shop::selection::{DayChoice, Selection};
 use crate::shop::times::Times;
 use crate::shop::visit::{Fields, Visit, new_key, with_query};
-use crate::shop::{Outcome, month, opening, people};
+use crate::shop::{Outcome, month, opening};
 
 #[derive(Deserialize)]
 struct Quote {
@@ -36,6 +37,8 @@ struct Change<'a> {
     present: Vec<Option<u32>>,
     /// False for a pass, and for tickets that the form could not order again.
     may_change_people: bool,
+    /// Whether the sizes of families and the named prices are those of the order.
+    keeps_choices: bool,
 }
 
 impl<'a> Change<'a> {
@@ -69,6 +72,7 @@ impl<'a> Change<'a> {
         if !selection.has_party || !may_change_people {
             selection.party.clone_from(&present);
         }
+        let keeps_choices = selection.choices.default_to(&entry.items, &offer.units);
         let when = &mut selection.when[0];
         if when.day == DayChoice::First {
             when.day = DayChoice::Day(opening::service_day(entry.venue, entry.start().local));
@@ -81,6 +85,7 @@ impl<'a> Change<'a> {
             selection,
             present,
             may_change_people,
+            keeps_choices,
         }))
     }
 
@@ -95,7 +100,7 @@ impl<'a> Change<'a> {
     fn keeps_people(&self) -> bool {
         let mut tickets = self.selection.tickets(&self.offer);
         let is_plain = self.selection.party == self.present && tickets.all(|(unit, _)| unit.requires.is_none());
-        is_plain || !self.may_change_people
+        is_plain && self.keeps_choices || !self.may_change_people
     }
 
     /// The body of the request that exchanges the places.
@@ -162,9 +167,8 @@ impl<'a> Change<'a> {
         let new_when = self.selection.when[0]
             .starts_at()
             .map(|start| super::when(language, Some(product), start));
-        let tickets = self.selection.tickets(offer);
-        let new_party =
-            language.list(tickets.map(|(unit, count)| people::counted(language, unit, &offer.units, count)));
+        let selection = &self.selection;
+        let new_party = language.list(Party { offer, selection }.counted(language));
         let old_party = language.list(self.entry.items.iter().map(|item| self.entry.counted(language, item)));
         let mut fields = self.fields();
         fields.extend(self.selection.claim.clone().map(|claim| ("claim".to_owned(), claim)));
@@ -222,6 +226,10 @@ fn mistake(visit: &Visit<'_>, code: &str) -> Mistake {
         "not_changeable" => ("terms-no-change", "time"),
         "not_refundable" => ("terms-no-fewer", "people"),
         "answers_required" => ("change-needs-answers", "time"),
+        "notice_too_short" => ("notice-refused", "day"),
+        "outside_bundle_dates" => ("bundle-refused", "day"),
+        "wrong_channel" => ("channel-refused", "time"),
+        "invalid_amount" => ("own-price-refused", "people"),
         "invalid_claim" | "claim_required" => ("claim-wrong", "claim"),
         _ => ("change-refused", "time"),
     };

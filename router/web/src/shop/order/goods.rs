@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::tickets::with_codes;
-use super::{Purchase, bill, note};
+use super::{Purchase, bill, note, passes};
 use crate::model::{GoodKind, GoodLine, Moment, Parsed};
 use crate::response::Response;
 use crate::shop::layout::{Frame, venue_name};
@@ -27,7 +27,7 @@ impl Purchase {
     }
 
     /// The name in the visitor's language, or the one of the sale if the catalogue has dropped the good.
-    fn name_of<'a>(&'a self, line: &'a GoodLine) -> &'a str {
+    pub(super) fn name_of<'a>(&'a self, line: &'a GoodLine) -> &'a str {
         let good = self.goods.iter().find(|good| good.id == line.good);
         good.map_or(&line.name, |good| &good.name)
     }
@@ -51,24 +51,34 @@ pub(super) async fn look_up_gift_cards(visit: &Visit<'_>, purchase: &mut Purchas
     }
 }
 
-/// Text and amount for each good in the bill.
+/// Text and amount for each good in the bill. Passes of one kind share a row.
 pub(super) fn bill_rows(language: &Language, purchase: &Purchase) -> Vec<(String, i64)> {
-    let row = |line: &GoodLine| {
-        let text = extras::counted(language, purchase.name_of(line), line.quantity);
-        (text, line.total.amount)
+    let lines: Vec<&GoodLine> = purchase.remaining_goods().collect();
+    let row = |lines: &[&GoodLine]| {
+        let text = extras::counted(
+            language,
+            purchase.name_of(lines[0]),
+            lines.iter().map(|line| line.quantity).sum(),
+        );
+        (text, lines.iter().map(|line| line.total.amount).sum())
     };
-    purchase.remaining_goods().map(row).collect()
+    lines
+        .chunk_by(|one, next| one.kind == GoodKind::Pass && one.good == next.good)
+        .map(row)
+        .collect()
 }
 
-/// The gift cards of a paid order with their codes, and its other goods.
+/// The passes and gift cards of a paid order with their codes, and its other goods.
 pub(super) fn sections(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
     let (language, home) = (visit.language, purchase.home());
     let money = |line: &GoodLine| language.money(line.total.amount, purchase.currency());
     let (cards, others): (Vec<_>, Vec<_>) = purchase
         .remaining_goods()
+        .filter(|line| line.kind != GoodKind::Pass)
         .partition(|line| line.kind == GoodKind::GiftCard);
     let has = |kind| others.iter().any(|line| line.kind == kind);
     html! {
+        (passes::sections(visit, purchase))
         @if !cards.is_empty() {
             section #gift-cards {
                 @for card in cards {

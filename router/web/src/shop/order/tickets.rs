@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::pay::POLL_SECONDS;
 use super::{Entry, Purchase, bill, goods, note};
-use crate::model::{Order, Ticket};
+use crate::model::{Order, Ticket, Venue};
 use crate::response::{Response, ResponseExt as _};
 use crate::shop::layout::{Frame, hidden, network_link, send_status, venue_name};
 use crate::shop::plate;
@@ -58,7 +58,8 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, is_payment_unknown: b
                 (actions)
             }
         } @else {
-            h1 { (t!(language, "your-tickets")) " " span { (t!(language, "museum-count", count = purchase.museums.len())) } }
+            @let id = if entries.len() > purchase.museums.len() { "visit-count" } else { "museum-count" };
+            h1 { (t!(language, "your-tickets")) " " span { (t!(language, id, count = entries.len().max(purchase.museums.len()))) } }
             @for entry in &entries {
                 section {
                     h2 { (entry.when(language)) " " span { (venue_name(visit, entry.venue)) } }
@@ -146,12 +147,44 @@ fn directions(language: &Language, entry: &Entry<'_>) -> String {
     .into_owned()
 }
 
-/// The tickets of one slot. The field `page` selects further ones of a large group.
+/// The tickets of one slot.
 fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
     let language = visit.language;
     let is_ours =
         |ticket: &&Ticket| ticket.venue == entry.venue.id && ticket.slot == entry.slot() && ticket.status != "void";
     let tickets: Vec<&Ticket> = purchase.order.tickets.iter().filter(is_ours).collect();
+    let product = html! {
+        (entry.product_heading(language))
+        @for door in entry.product.iter().flat_map(|product| &product.doors) {
+            @let is_timed = door.valid == "slot" && !entry.is_day_pass();
+            br; (language.door(&door.name, is_timed.then(|| entry.start().local.time())))
+        }
+    };
+    list(visit, purchase, entry.venue, tickets, &|ticket| Caption {
+        name: entry.unit_name(language, &ticket.unit),
+        about: product.clone(),
+        printed: entry.when(language),
+    })
+}
+
+/// The words below a code.
+pub(super) struct Caption {
+    pub(super) name: Markup,
+    /// Where or when the ticket admits.
+    pub(super) about: Markup,
+    /// Only on paper, where tickets are cut off from their heading.
+    pub(super) printed: String,
+}
+
+/// Tickets with their codes. The field `page` selects further ones of a large group.
+pub(super) fn list(
+    visit: &Visit<'_>,
+    purchase: &Purchase,
+    venue: &Venue,
+    tickets: Vec<&Ticket>,
+    caption: &dyn Fn(&Ticket) -> Caption,
+) -> Markup {
+    let language = visit.language;
     let (count, pages) = (tickets.len(), tickets.len().div_ceil(PAGE_SIZE).max(1));
     let page = visit
         .field("page")
@@ -162,21 +195,24 @@ fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
     html! {
         ul.tickets tabindex="0" aria-label=(t!(language, "tickets")) {
             @for (number, ticket) in shown {
+                @let caption = caption(ticket);
                 li.ticket {
-                    (plate::band(entry.venue))
+                    (plate::band(venue))
                     @match ticket.qr.as_deref().and_then(|text| QrCode::with_error_correction_level(text, EcLevel::M).ok()) {
                         Some(code) => (drawing(&code, &t!(language, "code-of", number = number))),
                         None => p.no-code { (t!(language, "no-code")) },
                     }
                     @if let Some(name) = purchase.answers.names.get(&ticket.id) { p.holder { bdi translate="no" { (name) } } }
                     p {
-                        strong { (entry.unit_name(language, &ticket.unit)) } " "
+                        strong { (caption.name) } " "
+                        @if ticket.pass.is_some() && ticket.status == "no_show" { span { (t!(language, "pass-expired")) } " " }
                         @if matches!(&*ticket.status, "inside" | "used") { span { (t!(language, "used")) } " " }
                         span { (t!(language, "number-of", number = number, count = count)) }
                     }
+                    p.about { (caption.about) }
                     // The gate's staff type this if the code cannot be read.
                     p.number dir="ltr" translate="no" { (in_groups(&ticket.id)) }
-                    p.printed { (entry.when(language)) " " bdi { (purchase.order.reference) } }
+                    p.printed { (caption.printed) " " bdi { (purchase.order.reference) } }
                 }
             }
         }
