@@ -1,8 +1,9 @@
-//! The goods of an order: items, donations and gift cards. They belong to its first leg.
+//! The goods of an order: items, donations, gift cards and passes, which belong to its first leg, and the fees of all
+//! legs.
 
-use rotunda_booking::catalogue::GoodKind;
+use rotunda_booking::catalogue::{GoodKind, VenueDefinition};
 use rotunda_booking::command::Channel;
-use rotunda_booking::goods::{FIRST_LINE, GoodView};
+use rotunda_booking::goods::{FIRST_LINE, GoodView, merged_fees};
 use rotunda_booking::orders::Cancellation;
 use rotunda_booking::outcome::{BookingStatus, BookingView};
 
@@ -16,7 +17,28 @@ fn home<'a>(legs: &[Leg<'a>]) -> Option<&'a BookingView> {
 pub(crate) fn remaining<'a>(legs: &[Leg<'a>]) -> Vec<&'a GoodView> {
     let booking = home(legs).filter(|booking| booking.status != BookingStatus::Cancelled);
     let goods = booking.into_iter().flat_map(|booking| &booking.goods);
-    goods.filter(|good| !good.cancelled).collect()
+    goods.filter(|good| !good.cancelled && !good.is_fee()).collect()
+}
+
+/// The fees that were not returned, each with its museum.
+pub(crate) fn fees<'a>(legs: &[Leg<'a>]) -> Vec<(&'a VenueDefinition, GoodView)> {
+    let of_legs = legs
+        .iter()
+        .filter_map(|leg| Some((leg.venue, merged_fees(&leg.booking?.goods))));
+    let fees = of_legs.flat_map(|(venue, fees)| fees.into_iter().map(move |fee| (venue, fee)));
+    fees.filter(|(_, fee)| !fee.cancelled).collect()
+}
+
+/// The goods as a reader counts them: passes of one kind, which have a line each, are one.
+pub(crate) fn merged(goods: &[&GoodView]) -> Vec<GoodView> {
+    let groups = goods.chunk_by(|one, next| one.kind == GoodKind::Pass && one.good == next.good);
+    let merged = groups.map(|lines| GoodView {
+        quantity: lines.iter().map(|line| line.quantity).sum(),
+        total: lines.iter().map(|line| line.total).sum(),
+        tax: lines.iter().map(|line| line.tax).sum(),
+        ..lines[0].clone()
+    });
+    merged.collect()
 }
 
 /// The goods that a cancellation took. A museum that cancels visits takes none.
@@ -30,7 +52,7 @@ pub(crate) fn cancelled<'a>(legs: &[Leg<'a>], cancellation: &Cancellation) -> Ve
         lines => lines.contains(line),
     };
     let goods = (FIRST_LINE..).zip(&booking.goods).filter(was_taken);
-    goods.map(|(_, good)| good).collect()
+    goods.map(|(_, good)| good).filter(|good| !good.is_fee()).collect()
 }
 
 /// What the buyer gets back for goods by cancelling all tickets of the first leg, as on the order's page.

@@ -106,6 +106,11 @@ impl<'a> News<'a> {
         }
     }
 
+    /// Whether the order has tickets or passes.
+    pub(crate) fn admits(&self) -> bool {
+        !self.visits.is_empty() || self.goods.iter().any(|good| good.pass.is_some())
+    }
+
     /// Whether a cancellation took goods and no tickets.
     pub(crate) fn cancels_only_goods(&self) -> bool {
         self.cancelled.is_empty() && !self.cancelled_goods.is_empty()

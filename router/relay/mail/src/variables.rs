@@ -3,12 +3,14 @@
 //! All texts are in the buyer's language. Each variable exists in every mail, and is empty where it does not apply.
 
 mod catalogue;
+mod passes;
 mod sentences;
 mod terms;
 
 use std::collections::BTreeMap;
 
 use rotunda_booking::catalogue::{Colour, VenueDefinition};
+use rotunda_booking::ids::TicketId;
 use rotunda_booking::outcome::TicketStatus;
 use rotunda_booking::ticket_key;
 use rotunda_languages::{Language, t};
@@ -17,7 +19,7 @@ use serde::Serialize;
 pub(crate) use self::catalogue::Writer;
 use crate::news::News;
 use crate::visits::{Visit, local, local_start};
-use crate::{Input, Kind};
+use crate::{Input, Kind, Leg, goods};
 
 /// Maximum number of tickets in a mail, and of visits in each list. The mail of a larger group refers to the order's
 /// page. Gmail cuts off HTML after 102 KB.
@@ -104,6 +106,7 @@ pub(crate) struct VisitVariables {
     product: String,
     product_id: String,
     when: String,
+    doors: Vec<String>,
     people: String,
     directions: String,
     colour: String,
@@ -162,12 +165,18 @@ impl Variables {
         let mut shown = 0;
         let mut visits = Vec::new();
         for visit in news.visits.iter().take(MAX_TICKETS) {
-            let tickets = tickets(writer, visit, shown, message_id);
+            let tickets = tickets(language, codes(writer, visit), shown, message_id);
             shown += tickets.len();
             let directions = (!visit.is_over(input.now)).then(|| sentences::directions(writer, visit));
             visits.push(describe(writer, visit, directions.unwrap_or_default(), tickets));
         }
-        let count: usize = news.visits.iter().map(|visit| visit.tickets.len()).sum();
+        let passes = passes::valid(input, kind);
+        for alike in passes.chunk_by(passes::are_alike).take(MAX_TICKETS - visits.len()) {
+            let visit = passes::describe(writer, alike, shown, message_id);
+            shown += visit.tickets.len();
+            visits.push(visit);
+        }
+        let count = passes.len() + news.visits.iter().map(|visit| visit.tickets.len()).sum::<usize>();
         let more_tickets = (shown < count).then(|| t!(language, "mail-more-tickets", shown = shown, count = count));
         let cancelled = news.cancelled.iter().take(MAX_TICKETS);
         let heading = sentences::heading(input, news, writer);
@@ -211,7 +220,7 @@ impl Variables {
                 _ => Vec::new(),
             },
             bill: match kind {
-                Kind::Confirmation | Kind::Change => bill(writer, news, input.legs.len() > 1),
+                Kind::Confirmation | Kind::Change => bill(writer, news, input.legs),
                 _ => Bill::default(),
             },
             terms: terms::stated(input, news, writer),
@@ -249,6 +258,7 @@ fn describe(writer: &Writer<'_>, visit: &Visit<'_>, directions: String, tickets:
         product: writer.product(visit).to_owned(),
         product_id: visit.slot.product.clone(),
         when: when(writer.language, visit),
+        doors: writer.doors(visit),
         people: writer
             .language
             .list(visit.lines.iter().map(|line| writer.counted(visit, line))),
@@ -258,21 +268,47 @@ fn describe(writer: &Writer<'_>, visit: &Visit<'_>, directions: String, tickets:
     }
 }
 
-/// The tickets of a visit that fit into a mail which has `earlier` tickets already.
-fn tickets(writer: &Writer<'_>, visit: &Visit<'_>, earlier: usize, message_id: &str) -> Vec<Ticket> {
-    let (language, count) = (writer.language, visit.tickets.len());
-    let shown = (1_usize..).zip(&visit.tickets).take(MAX_TICKETS - earlier);
-    let tickets = shown.map(|(number, (ticket, payload))| {
-        let id = ticket.id.to_string();
+/// A ticket for a slot, or a pass.
+struct Code<'a> {
+    id: TicketId,
+    status: TicketStatus,
+    unit: String,
+    holder: String,
+    payload: Option<&'a [u8]>,
+}
+
+fn codes<'a>(writer: &'a Writer<'_>, visit: &'a Visit<'_>) -> impl ExactSizeIterator<Item = Code<'a>> {
+    visit.tickets.iter().map(|&(ticket, payload)| {
         let holder = visit.names.iter().find(|(named, _)| *named == ticket.id);
+        Code {
+            id: ticket.id,
+            status: ticket.status,
+            unit: writer.unit(visit, &ticket.unit),
+            holder: holder.map(|(_, name)| name.clone()).unwrap_or_default(),
+            payload,
+        }
+    })
+}
+
+/// The tickets that fit into a mail which has `earlier` tickets already.
+fn tickets<'a>(
+    language: &Language,
+    codes: impl ExactSizeIterator<Item = Code<'a>>,
+    earlier: usize,
+    message_id: &str,
+) -> Vec<Ticket> {
+    let count = codes.len();
+    let shown = (1_usize..).zip(codes).take(MAX_TICKETS - earlier);
+    let tickets = shown.map(|(number, ticket)| {
+        let (id, payload) = (ticket.id.to_string(), ticket.payload);
         let groups: Vec<_> = id.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
         let is_used = matches!(ticket.status, TicketStatus::Inside | TicketStatus::Used);
         let image = payload.map(|_| format!("cid:ticket-{}.{message_id}", earlier + number));
         Ticket {
             id_in_groups: groups.join(" "),
             id,
-            holder: holder.map(|(_, name)| name.clone()).unwrap_or_default(),
-            unit: writer.unit(visit, &ticket.unit),
+            holder: ticket.holder,
+            unit: ticket.unit,
             number: t!(language, "number-of", number = number, count = count).into_owned(),
             used: if is_used {
                 t!(language, "used").into_owned()
@@ -305,30 +341,32 @@ fn gift_cards(input: &Input<'_>, writer: &Writer<'_>, news: &News<'_>) -> Vec<Gi
 }
 
 /// From the bookings' lines and not from the order, whose totals follow those of its bookings with a delay.
-fn bill(writer: &Writer<'_>, news: &News<'_>, names_museums: bool) -> Bill {
-    let (language, visits, goods) = (writer.language, &news.visits, &news.goods);
+fn bill(writer: &Writer<'_>, news: &News<'_>, legs: &[Leg<'_>]) -> Bill {
+    let (language, visits) = (writer.language, &news.visits);
+    let mut goods = goods::fees(legs);
+    goods.extend(goods::merged(&news.goods).into_iter().map(|good| (writer.venue, good)));
     let lines: Vec<_> = visits
         .iter()
         .flat_map(|visit| visit.lines.iter().map(move |line| (visit, *line)))
         .collect();
     let rows = lines.iter().map(|(visit, line)| {
-        let place = if names_museums {
-            writer.museum(visit.venue)
-        } else {
-            writer.product(visit)
-        };
+        let shares_museum = visits
+            .iter()
+            .any(|other| other.leg == visit.leg && other.slot.product != visit.slot.product);
+        let museum = (legs.len() > 1).then(|| language.isolate(writer.museum(visit.venue)));
+        let product = (legs.len() == 1 || shares_museum).then(|| language.isolate(writer.product(visit)));
         Row {
-            text: language.list([writer.counted(visit, line), language.isolate(place)]),
+            text: language.list([writer.counted(visit, line)].into_iter().chain(museum).chain(product)),
             amount: writer.money(line.total),
         }
     });
-    let rows = rows.chain(goods.iter().map(|good| Row {
-        text: writer.counted_good(writer.venue, good),
+    let rows = rows.chain(goods.iter().map(|(venue, good)| Row {
+        text: writer.counted_good(venue, good),
         amount: writer.money(good.total),
     }));
     let rows = rows.filter(|_| lines.len() + goods.len() <= MAX_ROWS);
     let amounts = lines.iter().map(|(_, line)| (line.total, line.tax));
-    let amounts = amounts.chain(goods.iter().map(|good| (good.total, good.tax)));
+    let amounts = amounts.chain(goods.iter().map(|(_, good)| (good.total, good.tax)));
     let tax: i64 = amounts.clone().map(|(_, tax)| tax).sum();
     let tax = (tax > 0).then(|| t!(language, "with-tax", tax = writer.money(tax)));
     Bill {

@@ -1,11 +1,11 @@
 //! Names from the catalogue and amounts of money, in the buyer's language.
 
-use rotunda_booking::catalogue::{Texts, Translation, VenueDefinition};
+use rotunda_booking::catalogue::{DoorValidity, Texts, Translation, VenueDefinition};
 use rotunda_booking::goods::GoodView;
 use rotunda_booking::outcome::LineView;
 use rotunda_languages::{Currency, LANGUAGES, Language, UnitNaming, calendar, t};
 
-use crate::visits::Visit;
+use crate::visits::{Visit, local_start};
 
 /// Writes for one buyer.
 pub(crate) struct Writer<'a> {
@@ -61,11 +61,27 @@ impl<'a> Writer<'a> {
         venue.storefront.address.as_deref().map(calendar::one_line)
     }
 
-    /// A product that is not in the catalogue any more has only its id.
     pub(crate) fn product<'t>(&self, visit: &Visit<'t>) -> &'t str {
-        visit.product.map_or(&visit.slot.product, |product| {
-            self.translated(visit.venue, &product.texts).unwrap_or(&product.name)
+        self.product_of(visit.venue, &visit.slot.product)
+    }
+
+    /// A product that is not in the catalogue any more has only its id.
+    pub(super) fn product_of<'t>(&self, venue: &'t VenueDefinition, id: &'t str) -> &'t str {
+        let known = venue.products.iter().find(|product| product.slug == id);
+        known.map_or(id, |product| {
+            self.translated(venue, &product.texts).unwrap_or(&product.name)
         })
+    }
+
+    /// `Grounds: all day` and `Palaces: 11:15`.
+    pub(super) fn doors(&self, visit: &Visit<'_>) -> Vec<String> {
+        let doors = visit.product.iter().flat_map(|product| &product.doors).map(|door| {
+            let is_timed = door.valid == DoorValidity::Slot && !visit.is_day_pass();
+            let name = self.translated(visit.venue, &door.texts).unwrap_or(&door.name);
+            self.language
+                .door(name, is_timed.then(|| local_start(visit.slot).time()))
+        });
+        doors.collect()
     }
 
     fn naming<'t>(&self, visit: &Visit<'t>, id: &'t str) -> UnitNaming<'t> {
@@ -87,11 +103,20 @@ impl<'a> Writer<'a> {
 
     /// `2 adults`.
     pub(super) fn counted(&self, visit: &Visit<'_>, line: &LineView) -> String {
-        self.language.unit_counter(self.naming(visit, &line.unit))(line.quantity).into_owned()
+        let tickets = self.language.unit_counter(self.naming(visit, &line.unit))(line.quantity).into_owned();
+        self.language.with_people(tickets, line.quantity, line.choice.pax)
     }
 
-    /// The name of a good of `venue`. One that is not in the catalogue any more has the name of its sale.
+    /// The name of a good or fee of `venue`. One that is not in the catalogue any more has the name of its sale.
     pub(super) fn good<'t>(&self, venue: &'t VenueDefinition, good: &'t GoodView) -> &'t str {
+        if good.is_fee() {
+            // Several products may have different fees with one id.
+            let mut fees = venue.products.iter().flat_map(|product| &product.fees);
+            let known = fees.find(|fee| fee.slug == good.good && fee.name == good.name);
+            return known
+                .and_then(|fee| self.translated(venue, &fee.texts))
+                .unwrap_or(&good.name);
+        }
         let known = venue.good(&good.good);
         known.map_or(&good.name, |known| {
             self.translated(venue, &known.texts).unwrap_or(&known.name)
@@ -100,7 +125,8 @@ impl<'a> Writer<'a> {
 
     /// `Catalogue`, or `2 × Catalogue`.
     pub(super) fn counted_good(&self, venue: &VenueDefinition, good: &GoodView) -> String {
-        let name = self.language.isolate(self.good(venue, good));
+        let own = self.language.fee_name(&good.good);
+        let name = self.language.isolate(own.as_deref().unwrap_or(self.good(venue, good)));
         match good.quantity {
             1 => name,
             count => t!(self.language, "named-count", count = count, name = name).into_owned(),

@@ -19,13 +19,13 @@ pub(super) struct Heading {
 pub(super) fn heading(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>) -> Heading {
     let language = writer.language;
     let (subject, title) = match news.occasion {
-        Occasion::Sold | Occasion::NewAddress if news.visits.is_empty() => ("mail-subject-order", "mail-your-order"),
+        Occasion::Sold | Occasion::NewAddress if !news.admits() => ("mail-subject-order", "mail-your-order"),
         Occasion::Sold | Occasion::NewAddress => ("mail-subject-confirmation", "your-tickets"),
         Occasion::Changed(_) => ("mail-subject-change", "mail-title-change"),
         Occasion::Cancelled { .. } if news.cancels_only_goods() && news.visits.len() + news.goods.len() > 0 => {
             ("mail-subject-goods-cancellation", "mail-title-goods-cancellation")
         }
-        Occasion::Cancelled { .. } if news.visits.is_empty() => ("mail-subject-cancellation", "cancelled"),
+        Occasion::Cancelled { .. } if !news.admits() => ("mail-subject-cancellation", "cancelled"),
         Occasion::Cancelled { .. } => ("mail-subject-part-cancellation", "mail-title-part-cancellation"),
         Occasion::Refunded(_) => ("mail-subject-refund", "mail-title-refund"),
         Occasion::RefundFailed(_) => ("mail-subject-refund-failed", "mail-title-refund-failed"),
@@ -68,14 +68,16 @@ pub(super) fn paragraphs(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>
     );
     let first = match news.occasion {
         Occasion::Sold => "mail-thanks",
-        Occasion::NewAddress if news.visits.is_empty() => "mail-thanks",
+        Occasion::NewAddress if !news.admits() => "mail-thanks",
         Occasion::NewAddress => "mail-new-address",
         Occasion::Changed(_) => "mail-old-codes-void",
         Occasion::Cancelled { by_museum: true } => "mail-cancelled-by-museum",
         Occasion::Cancelled { by_museum: false } => "mail-cancelled",
         Occasion::Reminder => "mail-reminder",
         Occasion::Refunded(purpose) | Occasion::RefundFailed(purpose) => match purpose {
-            RefundPurpose::Cancellation(_) if !input.order.goods.is_empty() => "mail-for-cancelled-goods",
+            RefundPurpose::Cancellation(_) if input.order.goods.iter().any(|good| !good.is_fee()) => {
+                "mail-for-cancelled-goods"
+            }
             RefundPurpose::Cancellation(_) => "mail-for-cancellation",
             RefundPurpose::Exchange(_) => "mail-for-change",
             RefundPurpose::Unused(_) if has_failed => "mail-for-failed-order",
@@ -130,7 +132,8 @@ fn about_goods(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>) -> Vec<S
     let language = writer.language;
     let home = input.legs.first().map_or(writer.venue, |leg| leg.venue);
     let has = |kind| news.kind() == Kind::Confirmation && news.goods.iter().any(|good| good.kind == kind);
-    let cancelled = news.cancelled_goods.iter().map(|good| writer.counted_good(home, good));
+    let cancelled = crate::goods::merged(&news.cancelled_goods);
+    let cancelled = cancelled.iter().map(|good| writer.counted_good(home, good));
     let sentences = [
         (!news.cancelled_goods.is_empty())
             .then(|| t!(language, "mail-goods-cancelled", goods = language.list(cancelled))),

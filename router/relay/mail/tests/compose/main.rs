@@ -5,5 +5,6 @@ mod calendar;
 mod golden;
 mod message;
 mod outdated;
+mod rules;
 mod support;
 mod templates;
