@@ -1,6 +1,7 @@
 //! The venues of simulated clusters. They have few slots with few places, so that many visitors compete for the same
 //! places.
 
+mod limits;
 mod passes;
 
 use rotunda_booking::catalogue::{
@@ -69,7 +70,8 @@ fn product(slug: &str, kind: ProductKind, capacity: u32, guides: Option<u32>) ->
 
 /// Adds the rules of real museums to the venue with this number.
 #[must_use]
-pub fn with_rules(_number: usize, mut venue: VenueDefinition) -> VenueDefinition {
+pub fn with_rules(number: usize, mut venue: VenueDefinition) -> VenueDefinition {
+    limits::add(number, &mut venue);
     passes::add(&mut venue);
     rotunda_history::samples::add_fees(&mut venue);
     venue

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{Stock, VenueDefinition};
 use rotunda_booking::command::{
     Actor, CatalogueEdit, Channel, Command, HoldExtras, HoldRequest, Operation, Payment, Role,
 };
@@ -315,8 +315,13 @@ impl Staff {
             .map(drop)
     }
 
-    /// Changes a price, a price rule or a tax rate. The venue without a bundle also loses and regains its seller.
+    /// Changes the stocks, and a price, a price rule or a tax rate. The venue without a bundle also loses and regains
+    /// its seller.
     fn change(&mut self, venue: &mut VenueDefinition) -> Option<()> {
+        for stock in venue.goods.iter_mut().filter_map(|good| good.stock.as_mut()) {
+            let (Stock::Total(count) | Stock::PerDay(count)) = stock;
+            *count = count.saturating_add_signed(*self.rng.pick(&[-3, 0, 2, 3])?);
+        }
         let product = venue.products.first_mut()?;
         match self.rng.below(4) {
             0 => product.units.first_mut()?.price = self.rng.between(1_300, 1_700).cast_signed(),

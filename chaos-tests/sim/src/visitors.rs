@@ -240,12 +240,13 @@ impl Visitor {
         {
             lines.push(self.line(other));
         }
+        let channel = match self.has_rules.then(|| self.rng.below(10)) {
+            Some(0) => Channel::Phone,
+            Some(1) => Channel::Reseller,
+            _ => Channel::Web,
+        };
         let operation = Operation::hold(
-            HoldRequest {
-                secret,
-                channel: Channel::Web,
-                lines,
-            },
+            HoldRequest { secret, channel, lines },
             self.buys_goods.then(|| random_goods(&mut self.rng, false)).flatten(),
         );
         let command = self.command(offer.venue, operation);

@@ -1,6 +1,6 @@
 //! Computes slots from opening hours: which instants a venue's hours mean on one day.
 //!
-//! Only the proposer of slots calls this module: the leader of a venue's shard keeps a rolling window of days planned,
+//! The leader of a venue's shard keeps a rolling window of days planned,
 //! and proposes the resulting slots as instants. Replicas never call it when they apply log entries, because it needs
 //! time zone tables, which may differ between versions of the binary. The tables are bundled with the binary, not taken
 //! from the machine, so all proposers of one version agree.
@@ -85,6 +85,7 @@ pub fn plan(
         revision: revision(definition),
         product: product.slug.clone(),
         day,
+        release: release_times(&zone, product, day)?,
         slots: slots(definition, &zone, product, day)?,
     })
 }
@@ -130,9 +131,27 @@ impl Planner {
             revision: self.revision,
             product: product.slug.clone(),
             day,
+            release: release_times(&self.zone, product, day)?,
             slots: slots(&self.definition, &self.zone, product, day)?,
         })
     }
+}
+
+fn release_times(zone: &Zone, product: &ProductDefinition, day: ServiceDay) -> Result<Vec<Timestamp>, CalendarError> {
+    let batches = product.offer.release.iter();
+    let times = batches.map(|batch| zone.first_instant_at(batch.day.before(day), batch.at_minute));
+    times.collect::<Option<_>>().ok_or(CalendarError::OutOfRange { day })
+}
+
+/// When the first places of a day go on sale, whether it has slots yet or not. `None` if the product has no release, or
+/// if this binary cannot compute the venue's local time.
+#[must_use]
+pub fn first_release(definition: &VenueDefinition, product: &ProductDefinition, day: ServiceDay) -> Option<Timestamp> {
+    if product.offer.release.is_empty() {
+        return None;
+    }
+    let times = release_times(&Zone::open(&definition.time_zone)?, product, day).ok()?;
+    times.into_iter().min().max(product.on_sale)
 }
 
 fn slots(

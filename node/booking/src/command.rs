@@ -569,6 +569,9 @@ pub struct SlotPlan {
     pub product: String,
     /// Service day.
     pub day: ServiceDay,
+    /// The instant at which each batch of the product's release goes on sale for this day.
+    #[wire(added = 112)]
+    pub release: Vec<Timestamp>,
     /// The slots, in order of start.
     pub slots: Vec<SlotSpec>,
 }

@@ -30,6 +30,7 @@ pub mod goods;
 pub mod ids;
 pub mod invoices;
 pub mod ledger;
+pub mod limits;
 pub mod live;
 pub mod money;
 mod mutant;

@@ -47,7 +47,7 @@ pub fn has_begun(product: &ProductDefinition, slot: &SlotView, now: Timestamp) -
 }
 
 /// The instant from which every channel except the counter is refused the slot: its start, or for a day pass the end of
-/// admission. Mirrors a check of `hold`.
+/// admission. A notice ends it earlier for visitors. Mirrors a check of `hold`.
 #[must_use]
 pub fn bookable_until(product: &ProductDefinition, slot: &SlotView) -> Timestamp {
     match product.kind {

@@ -8,6 +8,7 @@ use crate::codec::wire::Wire;
 use crate::command::Channel;
 use crate::goods::GoodView;
 use crate::ids::{BookingId, SlotRef, TicketId};
+use crate::limits::SlotLimits;
 use crate::orders::{LegView, OrderView};
 use crate::owed::OwedOutcome;
 use crate::passes::PassOutcome;
@@ -298,6 +299,10 @@ pub enum TicketStatus {
 /// A slot, as returned to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Wire)]
 pub struct SlotView {
+    /// The state of the product's notice, release and kept places, if it has any. `status` and `vacancies` ignore
+    /// them; [`SlotView::for_channel`] applies them.
+    #[wire(added = 112)]
+    pub limits: Option<Box<SlotLimits>>,
     /// The slot.
     pub slot: SlotRef,
     /// End of the time for entry.
@@ -403,12 +408,16 @@ macro_rules! codes {
 }
 
 codes! {
-    /// Too few places are left in the slot or in the building, or no guide is free for the tour.
+    /// Too few places are left in the slot or in the building, no guide is free, or a good is out of stock.
     SoldOut = 1, "sold_out";
     /// The slot has begun. For sales at the counter and of day passes: the time for entry has ended.
     SlotInPast = 2, "slot_in_past";
-    /// Sales of the product have not begun.
+    /// Sales of the product or slot have not begun, or a good is not sold for the day or online.
     NotOnSale = 3, "not_on_sale";
+    /// The product or unit is not sold through the channel.
+    WrongChannel = 112, "wrong_channel";
+    /// The slot begins sooner than the product's notice allows.
+    NoticeTooShort = 113, "notice_too_short";
     /// Closed by staff, no longer in the catalogue, or a tour that was cancelled for too few visitors.
     SlotClosed = 4, "slot_closed";
     /// No such slot.

@@ -13,6 +13,7 @@ use crate::command::{Channel, Visits};
 use crate::ids::{BookingId, SlotRef, TicketId, VenueNo};
 use crate::invoices::{DocumentAnswer, DocumentQuery};
 use crate::ledger::LedgerLine;
+use crate::limits::TakenStock;
 use crate::orders::{Contact, DueTask, OrderId, OrderView};
 use crate::outcome::{BookingView, DrawerView, SlotView};
 use crate::owed::{OwedPage, OwedQuery};
@@ -58,6 +59,14 @@ pub enum Query {
         from: ServiceDay,
         /// Last service day, inclusive.
         to: ServiceDay,
+    },
+    /// What is taken of the goods that have a stock. From cluster version 8 on.
+    #[wire(112)]
+    Stock {
+        /// The venue.
+        venue: VenueNo,
+        /// The day, for goods with a daily stock.
+        day: ServiceDay,
     },
     /// One ticket, with its signed payload and its scans.
     #[wire(3)]
@@ -307,6 +316,7 @@ impl Query {
             Self::Venue { venue }
             | Self::Reference { venue, .. }
             | Self::Availability { venue, .. }
+            | Self::Stock { venue, .. }
             | Self::TicketKeys { venue }
             | Self::GateBundle { venue, .. }
             | Self::Footfall { venue, .. }
@@ -414,6 +424,9 @@ pub enum Answer {
         /// The slots.
         slots: Vec<SlotView>,
     },
+    /// The goods of which some are taken.
+    #[wire(112)]
+    Stock(Vec<TakenStock>),
     /// The venue, booking, product, ticket or drawer does not exist, or the venue has no key to sign a gate bundle.
     #[wire(3)]
     NotFound,

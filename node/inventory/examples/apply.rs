@@ -153,6 +153,7 @@ fn main() {
         revision: revision(&definition),
         product: "general".to_owned(),
         day: ServiceDay(20_003),
+        release: Vec::new(),
         slots: vec![slot],
     };
     let import = command(None, Operation::ImportVenue(Box::new(definition)));

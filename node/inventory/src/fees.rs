@@ -71,6 +71,7 @@ pub(crate) fn line(
     Ok(Good {
         good,
         group,
+        pool: None,
         name: name.into(),
         kind: GoodKind::Fee,
         quantity,

@@ -37,6 +37,8 @@ pub(crate) enum Table {
     Building = 0x21,
     /// A product's tours in progress, by hour.
     Guides = 0x22,
+    /// What is taken of the stock of goods, by day and good.
+    Stock = 0x70,
     /// Bookings and stored replies, in log order.
     Record = 0x30,
     /// Reminders: the sequence numbers of holds that may have to expire, by deadline. Holds of one entry with the same

@@ -36,6 +36,7 @@ pub mod invariants;
 mod invoices;
 mod keys;
 mod ledger;
+mod limits;
 pub mod live;
 mod machine;
 mod mutant;

@@ -4,7 +4,8 @@
 //! Changes are reported by whole service days, because slots of different products share the building's capacity: a
 //! sale in one slot affects all slots that overlap it. The changed days are derived from the events in the outbox. All
 //! days are reported again after a new catalogue or plan, and at times at which a slot changes without an event: when
-//! its time for entry ends, when its sales begin, and when it is decided whether its tour takes place.
+//! its time for entry or its notice ends, when its sales begin or a batch is released, and when it is decided whether
+//! its tour takes place.
 //!
 //! Polling the rows is slow for a venue that sells tickets all the time. [`Watcher::poll_cache`] gets the changed slots
 //! from the replica's memory instead, and returns the same result.

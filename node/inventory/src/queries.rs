@@ -8,6 +8,7 @@ use crate::bookings::{self, booking_answer, booking_by_reference};
 use crate::catalogue::venue_answer;
 pub use crate::catalogue::venues;
 pub use crate::idempotency::replayed;
+use crate::limits::stock;
 use crate::rows::{ReadRows, RowsError};
 use crate::slots::availability;
 pub use crate::slots::last_days_on_sale;
@@ -31,6 +32,7 @@ pub fn answer(rows: &dyn ReadRows, query: &Query) -> Result<Answer, RowsError> {
             from,
             to,
         } => availability(rows, *venue, product.as_deref(), *from, *to)?,
+        Query::Stock { venue, day } => stock::answer(rows, *venue, *day)?,
         Query::Ticket { ticket } => admission::ticket(rows, *ticket)?,
         Query::TicketKeys { venue } => ticket_key::ticket_keys(rows, *venue)?,
         Query::GateBundle { venue, from, to } => admission::gate_bundle(rows, *venue, *from, *to)?,

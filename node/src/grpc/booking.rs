@@ -150,6 +150,7 @@ impl BookingService {
             | Query::Ticket { .. }
             | Query::TicketKeys { .. }
             | Query::Drawer { .. }
+            | Query::Stock { .. }
             | Query::Owed { .. }
             | Query::Pass {
                 query: PassQuery::Pass(_),

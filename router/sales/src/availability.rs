@@ -9,6 +9,7 @@ mod answer;
 pub(crate) mod days;
 mod party;
 mod prices;
+mod slots;
 mod sold_later;
 pub mod stream;
 
@@ -21,7 +22,8 @@ use bytes::Bytes;
 use http::header::{CACHE_CONTROL, ETAG};
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::catalogue::{Opening, ProductDefinition, VenueDefinition};
-use rotunda_booking::live::{fits, has_begun};
+use rotunda_booking::command::Channel;
+use rotunda_booking::live::has_begun;
 use rotunda_booking::outcome::SlotView;
 use rotunda_booking::query::Answer;
 use rotunda_booking::time::ServiceDay;
@@ -40,9 +42,10 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use self::party::Party;
-use self::prices::PriceLists;
+use self::slots::ChannelSlots;
 use self::sold_later::{SoldLater, sold_later};
 use crate::catalogue::venues::venue_catalogue;
+use crate::channels;
 use crate::views::{AsOf, Slot};
 
 /// Largest number of days in a request.
@@ -73,6 +76,8 @@ pub(crate) struct Availability<'a> {
 struct SlotQuery {
     /// See [`Range::at_counter`].
     at_counter: bool,
+    /// The named channel if the caller's role permits it, otherwise `web`.
+    permitted: Channel,
     product: Option<String>,
     from: ServiceDay,
     to: ServiceDay,
@@ -81,21 +86,32 @@ struct SlotQuery {
 impl SlotQuery {
     fn new(call: &Call, [product, from, to, channel]: [Option<String>; 4]) -> Result<Self, Problem> {
         let (from, to) = service_days::read(from, to, MAX_DAYS)?;
-        let at_counter = match channel.as_deref() {
-            None => call.caller.role().is_staff(),
-            Some("counter") => true,
-            Some("web" | "kiosk" | "reseller" | "phone") => false,
-            Some(_) => {
-                let channels = "it must be `web`, `kiosk`, `counter`, `reseller` or `phone`";
-                return Err(invalid_parameter("channel", channels));
-            }
+        let named = match channel {
+            None if call.caller.role().is_staff() => Some(&Channel::Counter),
+            None => Some(&Channel::Web),
+            Some(name) => Channel::ALL.iter().find(|channel| channel.as_str() == name),
         };
+        let known = "it must be `web`, `kiosk`, `counter`, `reseller` or `phone`";
+        let named = *named.ok_or_else(|| invalid_parameter("channel", known))?;
         Ok(Self {
-            at_counter,
+            at_counter: named == Channel::Counter,
+            permitted: if channels::is_permitted(call, named) {
+                named
+            } else {
+                Channel::Web
+            },
             product,
             from,
             to,
         })
+    }
+
+    /// See [`Range::channel`]. Channels that the catalogue does not tell from `web` share its responses.
+    fn channel(&self, definition: &VenueDefinition) -> Channel {
+        match definition.treats_like_web(self.permitted) {
+            true => Channel::Web,
+            false => self.permitted,
+        }
     }
 
     /// An upper limit for the number of slots, from the opening hours.
@@ -135,6 +151,7 @@ impl SlotQuery {
         };
         Ok(Range {
             at_counter: self.at_counter,
+            channel: self.channel(&view.snapshot.catalogue.definition),
             product,
             from: self.from,
             to: self.to,
@@ -191,6 +208,7 @@ fn unknown_product(slug: &str, product: &str) -> Problem {
 /// also says whether all these units together could be held in it. The entity tag changes whenever one of the slots
 /// does. The response is compressed with gzip if the client accepts that. A slot that has begun is `closed`, except for
 /// counters, which may sell it until admission ends. `prices` follow the product's price rules as of that state.
+/// Vacancies and prices are those of `channel` if the caller's role permits it, otherwise those of `web`.
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/availability", tag = "catalogue",
     params(
@@ -249,10 +267,10 @@ async fn query_cluster(
         return Err(slot_query.not_found(slug));
     };
     let expected = expected_bytes(&catalogue.definition, slots);
-    let days = (slot_query.product, slot_query.from, slot_query.to);
+    let channel = slot_query.channel(&catalogue.definition);
     let (shard, index) = (shared.answered.shard, shared.answered.index);
     let coding = answer::coding(&call.headers, expected);
-    let tag = answer::etag(shard, index, at_counter);
+    let tag = answer::etag(shard, index, at_counter, channel);
     // The entity tag is strong, so the compressed response, which has other bytes, needs a tag of its own.
     let tag = match coding {
         Coding::Identity => format!("\"{tag}\""),
@@ -263,7 +281,7 @@ async fn query_cluster(
     } else {
         let units = party.map(Party::into_units);
         let written = match units {
-            None if !at_counter => shared.slots.clone(),
+            None if !at_counter && channel == Channel::Web => shared.slots.clone(),
             // Only the response for visitors is shared: nearly all concurrent identical requests are theirs.
             _ => Arc::default(),
         };
@@ -274,9 +292,8 @@ async fn query_cluster(
                 &slug,
                 &catalogue.definition,
                 &shared,
-                &days,
-                at_counter,
-                units.as_deref(),
+                &slot_query,
+                units.as_deref().unwrap_or_default(),
             )
         };
         answer::write_within_budget(call, written.clone(), coding, expected, write).await?;
@@ -309,34 +326,28 @@ fn write_answer(
     slug: &str,
     definition: &VenueDefinition,
     shared: &SharedAnswer,
-    (wanted_product, from, to): &(Option<String>, ServiceDay, ServiceDay),
-    at_counter: bool,
-    units: Option<&[(String, u32)]>,
+    query: &SlotQuery,
+    units: &[(String, u32)],
 ) -> io::Result<()> {
     let Answer::Availability { time, slots } = &shared.answered.answer else {
         return Ok(());
     };
-    let mut prices = PriceLists::new(
-        definition,
-        rotunda_booking::command::Channel::Web,
-        units.unwrap_or_default(),
-    );
+    let channel = query.channel(definition);
+    let mut of_channel = ChannelSlots::new(definition, channel, units, *time);
     let shown = slots.iter().map(|slot| {
         let position = definition
             .products
             .iter()
             .position(|product| product.slug == slot.slot.product);
         let product = position.and_then(|position| definition.products.get(position));
-        let ended = !at_counter && product.is_some_and(|product| has_begun(product, slot, *time));
-        let fits = units.map(|units| !ended && product.is_some_and(|product| fits(product, units, slot)));
-        let offer = position.and_then(|position| prices.offer(position, slot, *time));
-        Slot::new(slot, offer).closed_if(ended).with_fits(fits)
+        let ended = !query.at_counter && product.is_some_and(|product| has_begun(product, slot, *time));
+        of_channel.show(position, slot, ended)
     });
-    let is_wanted = |_, product: &ProductDefinition| wanted_product.as_ref().is_none_or(|slug| *slug == product.slug);
+    let is_wanted = |_, product: &ProductDefinition| query.product.as_ref().is_none_or(|slug| *slug == product.slug);
     let answer = Availability {
         venue: slug,
         as_of: AsOf::new(shared.answered.shard, shared.answered.index, Some(*time)),
-        sold_later: sold_later(definition, is_wanted, (*from, *to), *time),
+        sold_later: sold_later(definition, channel, is_wanted, (query.from, query.to), *time),
         slots: shown.collect(),
     };
     serde_json::to_writer(body, &answer).map_err(io::Error::from)

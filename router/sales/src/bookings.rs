@@ -17,7 +17,7 @@ use axum::response::{IntoResponse, Response};
 use futures::FutureExt as _;
 use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderValue, StatusCode};
-use rotunda_booking::command::{Channel, Command, HoldRequest, LineRequest, Operation, Role};
+use rotunda_booking::command::{Channel, Command, HoldRequest, LineRequest, Operation};
 use rotunda_booking::goods::FIRST_LINE;
 use rotunda_booking::ids::{BookingId, SlotRef};
 use rotunda_booking::orders::OrderCommand;
@@ -41,6 +41,7 @@ use self::max_total::MaxTotal;
 use self::overrule::Overruling;
 use self::payment::{Payment, is_on_account, payment_of, sale_payment_of};
 use crate::catalogue::goods::{self, NamedAmount, WantedGood};
+use crate::channels;
 use crate::views::{Booking, ChannelName, channel_label};
 
 /// Adds the routes of this module.
@@ -162,7 +163,7 @@ pub(crate) async fn hold(call: Call, bytes: Bytes) -> Result<Response, Problem> 
         line_requests(&call, hold.lines)?
     };
     let channel: Channel = hold.channel.into();
-    check_channel(&call, channel)?;
+    channels::check(&call, channel)?;
     if let Some(line) = lines.first() {
         // The overview page shows the slots that are requested most.
         let hot_slots = &call.state.hot_slots;
@@ -180,6 +181,11 @@ pub(crate) async fn hold(call: Call, bytes: Bytes) -> Result<Response, Problem> 
         fingerprint.text("max_total").number(max_total.amount as u64);
         max_total.add_to(extras.get_or_insert_default(), &call, &venue).await?;
     }
+    // The fingerprint has the channel as it was named: the catalogue may change before a retry.
+    let channel = match channels::is_permitted(&call, channel) {
+        true => channel,
+        false => Box::pin(channels::of_unproven_kiosk(&call, vec![&venue])).await?,
+    };
     let command_key = key.command(&call.caller, "hold", venue.number);
     let places = lines.iter().map(|line| u64::from(line.quantity)).sum();
     let unpaid_holds = &call.state.unpaid_holds;
@@ -491,6 +497,7 @@ pub(crate) fn line_field(code: RefusalCode) -> &'static str {
         | RefusalCode::UnknownProduct
         | RefusalCode::SlotInPast
         | RefusalCode::SlotClosed
+        | RefusalCode::NoticeTooShort
         | RefusalCode::NotOnSale => "/slot",
         _ => "",
     }
@@ -564,31 +571,4 @@ pub(crate) fn parse_lines(call: &Call, lines: Vec<HoldLine>) -> Result<Vec<LineR
         )
         .issues(issues))
     }
-}
-
-/// Refuses channels that are not open to the caller. Counter, reseller and telephone have rules of their own (a counter
-/// may sell a slot that has begun), so they need a token of a suitable role.
-pub(crate) fn check_channel(call: &Call, channel: Channel) -> Result<(), Problem> {
-    let role = call.caller.role();
-    let may = match channel {
-        Channel::Web | Channel::Kiosk => true,
-        Channel::Counter | Channel::Phone => role.is_staff(),
-        Channel::Reseller => role.is_staff() || role == Role::Reseller,
-    };
-    if may {
-        return Ok(());
-    }
-    let channel = channel_label(channel);
-    if call.caller.has_token() {
-        let detail = format!(
-            "A token with the role {} must not sell through `{channel}`.",
-            role.as_str()
-        );
-        return Err(Problem::new(Code::ChannelNotForRole, detail).issue("/channel", "not for this role"));
-    }
-    Err(Problem::new(
-        Code::ChannelNeedsToken,
-        format!("Selling through `{channel}` needs a token."),
-    )
-    .issue("/channel", "needs a token"))
 }

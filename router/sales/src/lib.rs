@@ -9,6 +9,7 @@ pub mod answers;
 pub mod availability;
 pub mod bookings;
 pub mod catalogue;
+mod channels;
 pub mod checkout;
 pub mod gates;
 pub mod orders;

@@ -362,11 +362,23 @@ pub(crate) enum SlotStatusName {
     Limited,
     /// No places are left.
     SoldOut,
-    /// The slot was closed by the staff, is no longer in the catalogue, is over, or has begun and this channel does not
-    /// sell it any more.
+    /// The slot was closed by the staff, is no longer in the catalogue, is over, or this channel does not sell it (any
+    /// more).
     Closed,
     /// The venue does not sell this slot yet.
     NotOnSale,
+}
+
+impl From<SlotStatus> for SlotStatusName {
+    fn from(status: SlotStatus) -> Self {
+        match status {
+            SlotStatus::Available => Self::Available,
+            SlotStatus::Limited => Self::Limited,
+            SlotStatus::SoldOut => Self::SoldOut,
+            SlotStatus::Closed => Self::Closed,
+            SlotStatus::NotOnSale => Self::NotOnSale,
+        }
+    }
 }
 
 /// The price of a unit.
@@ -408,14 +420,20 @@ pub struct Slot<'a> {
     #[schema(format = DateTime)]
     ends_at: String,
     /// From this moment on, every channel except the counter is refused. Default: `starts_at`; a day pass has the end
-    /// of admission here. A tour with too few visitors closes earlier, at its cutoff. Only in availability.
+    /// of admission here. With `min_notice_hours` it is that long before the start, which does not bind `phone`. A
+    /// tour with too few visitors closes earlier, at its cutoff. Only in availability.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     bookable_until: Option<String>,
     status: SlotStatusName,
+    /// When further places go on sale, while the product's `release` holds some back. Only in availability.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    on_sale_at: Option<String>,
     /// Number of places.
     capacity: u32,
-    /// Places that can be booked now. Capacity that the slot shares with other slots is taken into account.
+    /// Places that can be booked now. Capacity that the slot shares with other slots is taken into account. In
+    /// availability, so are places that are kept from the channel or not released yet.
     vacancies: u32,
     /// Only with the parameter `units`: whether all these units together could be held in this slot now.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -442,7 +460,12 @@ impl<'a> Slot<'a> {
         // For most slots it is the start, and repeating that would add 45 bytes to each.
         let bookable_until = offer
             .as_ref()
-            .map(|(product, _)| bookable_until(product, slot))
+            .map(|(product, _)| {
+                product
+                    .offer
+                    .notice_ends(slot.slot.start)
+                    .unwrap_or_else(|| bookable_until(product, slot))
+            })
             .filter(|until| *until != slot.slot.start)
             .map(|until| until.to_rfc3339(slot.slot.offset_minutes));
         Self {
@@ -451,18 +474,23 @@ impl<'a> Slot<'a> {
             starts_at,
             ends_at,
             bookable_until,
-            status: match slot.status {
-                SlotStatus::Available => SlotStatusName::Available,
-                SlotStatus::Limited => SlotStatusName::Limited,
-                SlotStatus::SoldOut => SlotStatusName::SoldOut,
-                SlotStatus::Closed => SlotStatusName::Closed,
-                SlotStatus::NotOnSale => SlotStatusName::NotOnSale,
-            },
+            status: slot.status.into(),
+            on_sale_at: None,
             capacity: slot.capacity,
             vacancies: slot.vacancies,
             fits: None,
             total: offer.as_ref().and_then(|(_, prices)| prices.total.clone()),
             prices: offer.map(|(_, prices)| prices.units),
+        }
+    }
+
+    /// Takes status and vacancies from the slot as the caller's channel sells it.
+    pub(crate) fn in_channel(self, own: &SlotView, on_sale_at: Option<String>) -> Self {
+        Self {
+            status: own.status.into(),
+            on_sale_at,
+            vacancies: own.vacancies,
+            ..self
         }
     }
 

@@ -26,21 +26,25 @@ const TEN: &str = "general@2026-12-01T10:00+00:00";
 /// Number of streams that one router must support.
 const STREAM_COUNT: usize = 5_000;
 
-struct Stream(BodyDataStream);
+pub(crate) struct Stream(BodyDataStream);
 
 #[derive(Debug)]
-struct Event {
+pub(crate) struct Event {
     kind: String,
     id: Option<u64>,
-    data: Value,
+    pub(crate) data: Value,
 }
 
 impl Stream {
     async fn open(router: &TestRouter, headers: &[(&str, &str)]) -> Result<Self, StatusCode> {
+        Self::open_at(router, STREAM, headers).await
+    }
+
+    pub(crate) async fn open_at(router: &TestRouter, path: &str, headers: &[(&str, &str)]) -> Result<Self, StatusCode> {
         let response = router
             .app
             .clone()
-            .oneshot(request("GET", STREAM, headers, String::new()))
+            .oneshot(request("GET", path, headers, String::new()))
             .await
             .unwrap();
         if response.status() != 200 {
@@ -56,7 +60,7 @@ impl Stream {
     }
 
     /// The next event; skips comments.
-    async fn event(&mut self) -> Option<Event> {
+    pub(crate) async fn event(&mut self) -> Option<Event> {
         loop {
             let text = self.bytes().await?;
             if !text.starts_with(':') {

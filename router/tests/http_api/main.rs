@@ -10,6 +10,7 @@ mod answers;
 mod availability;
 mod availability_stream;
 mod browsers;
+mod channels;
 mod contract;
 mod doors;
 mod fake_cluster;

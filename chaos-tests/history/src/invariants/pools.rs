@@ -4,15 +4,20 @@
 //! The count shares no code with the product and trusts no stored counter. Several invariants use it, for example
 //! `capacity` to find overbooking, and `linearizable::witness` to check whether refusals were right.
 
+mod limits;
+mod venue;
+
 use std::collections::BTreeMap;
 
 use rotunda_booking::catalogue::VenueDefinition;
-use rotunda_booking::command::{LineRequest, Operation, SlotChange, SlotPlan};
+use rotunda_booking::command::{LineRequest, Operation, SlotChange};
+use rotunda_booking::goods::FIRST_LINE;
 use rotunda_booking::ids::{BookingId, SlotRef, VenueNo};
 use rotunda_booking::outcome::{BookingView, Outcome};
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rustc_hash::FxHashMap;
 
+use self::limits::Sale;
 use super::evidence::{Step, catalogue_of};
 use super::leg_changes::LegChange;
 
@@ -31,6 +36,8 @@ pub(super) struct Pools {
 struct Venue {
     definition: Option<VenueDefinition>,
     slots: FxHashMap<String, BTreeMap<Timestamp, Slot>>,
+    /// By product and day: when each batch is released.
+    releases: BTreeMap<(String, ServiceDay), Vec<Timestamp>>,
     /// Persons in the building, by interval.
     building: FxHashMap<i64, i64>,
     /// By product and interval: number of slots that have visitors. Each such slot is a tour and needs a guide.
@@ -65,6 +72,7 @@ struct Taken {
     lines: Vec<Place>,
     /// True once the booking is confirmed.
     sold: bool,
+    sale: Sale,
 }
 
 /// Persons in a slot; zero if the line was cancelled.
@@ -325,18 +333,7 @@ impl Pools {
     }
 
     fn hold(&mut self, number: VenueNo, view: &BookingView) {
-        let venue = self.venues.entry(number).or_default();
-        let lines = view.lines.iter().map(|line| {
-            let persons = i64::from(line.quantity) * venue.pax(&line.slot.product, &line.unit);
-            Place {
-                slot: line.slot.clone(),
-                persons: if line.cancelled { 0 } else { persons },
-            }
-        });
-        let taken = Taken {
-            lines: lines.collect(),
-            sold: false,
-        };
+        let taken = self.venue(number).taken_by(view);
         self.add_or_remove(number, &taken, 1);
         self.taken.insert(view.id, taken);
     }
@@ -373,6 +370,7 @@ impl Pools {
         let mut back = Taken {
             lines: Vec::new(),
             sold: taken.sold,
+            sale: taken.sale.clone(),
         };
         for (number, line) in (0..).zip(&mut taken.lines) {
             if lines.is_empty() || lines.contains(&number) {
@@ -380,8 +378,13 @@ impl Pools {
                 line.persons = 0;
             }
         }
+        for (number, (_, quantity)) in (FIRST_LINE..).zip(&mut taken.sale.goods) {
+            if lines.is_empty() || lines.contains(&number) {
+                *quantity = 0;
+            }
+        }
         self.add_or_remove(id.venue, &back, -1);
-        if taken.lines.iter().any(|line| line.persons > 0) {
+        if taken.lines.iter().any(|line| line.persons > 0) || taken.sale.goods.iter().any(|good| good.1 > 0) {
             self.taken.insert(id, taken);
         }
     }
@@ -402,109 +405,6 @@ impl Pools {
             };
             venue.shift(line, change, sign);
         }
-    }
-}
-
-impl Venue {
-    fn slot(&self, name: &SlotRef) -> Option<&Slot> {
-        self.slots.get(&name.product)?.get(&name.start)
-    }
-
-    fn slot_mut(&mut self, name: &SlotRef) -> Option<&mut Slot> {
-        self.slots.get_mut(&name.product)?.get_mut(&name.start)
-    }
-
-    fn inside(&self, bucket: i64) -> i64 {
-        self.building.get(&bucket).copied().unwrap_or(0)
-    }
-
-    fn guides(&self, product: &str) -> Option<usize> {
-        let products = self.definition.iter().flat_map(|definition| &definition.products);
-        let mut guides = products.filter(|known| known.slug == product).map(|known| known.guides);
-        guides.next().flatten().map(|guides| guides as usize)
-    }
-
-    fn pax(&self, product: &str, unit: &str) -> i64 {
-        let products = self.definition.iter().flat_map(|definition| &definition.products);
-        let units = products
-            .filter(|known| known.slug == product)
-            .flat_map(|known| &known.units);
-        let mut pax = units.filter(|known| known.slug == unit).map(|unit| i64::from(unit.pax));
-        pax.next().unwrap_or(1)
-    }
-
-    /// Slots of a product that have visitors in an interval.
-    fn tours(&self, product: &str, bucket: i64) -> usize {
-        let of_product = self.tours.get(product);
-        of_product.and_then(|tours| tours.get(&bucket)).copied().unwrap_or(0)
-    }
-
-    /// Changes the counts of a slot. A `sign` of 1 also adds the persons to the building, -1 removes them from it, and
-    /// 0 leaves it as it is. A slot counts as a tour as long as it has any visitors.
-    fn shift(&mut self, place: &Place, change: impl Fn(&mut Slot, i64), sign: i64) {
-        let Some(slot) = self
-            .slots
-            .get_mut(&place.slot.product)
-            .and_then(|slots| slots.get_mut(&place.slot.start))
-        else {
-            return;
-        };
-        let before = slot.used() > 0;
-        change(slot, place.persons);
-        let after = slot.used() > 0;
-        if sign != 0 {
-            for bucket in buckets(place.slot.start, slot.occupies_until) {
-                *self.building.entry(bucket).or_default() += sign * place.persons;
-            }
-        }
-        if before != after {
-            let tours = self.tours.entry(place.slot.product.clone()).or_default();
-            for bucket in buckets(place.slot.start, slot.occupies_until) {
-                let running = tours.entry(bucket).or_default();
-                *running = if after { *running + 1 } else { running.saturating_sub(1) };
-            }
-        }
-    }
-
-    fn plan(&mut self, plan: &SlotPlan) {
-        let slots = self.slots.entry(plan.product.clone()).or_default();
-        for spec in &plan.slots {
-            let fresh = Slot {
-                day: plan.day,
-                end: spec.end,
-                occupies_until: spec.occupies_until,
-                planned: spec.capacity,
-                operator_capacity: None,
-                closed: false,
-                dropped: false,
-                held: 0,
-                confirmed: 0,
-            };
-            let slot = slots.entry(spec.start).or_insert(fresh);
-            // A new plan keeps the operator's changes. A slot with bookings also keeps the time at which its visitors
-            // leave the building.
-            *slot = if slot.used() == 0 {
-                Slot {
-                    operator_capacity: slot.operator_capacity,
-                    closed: slot.closed,
-                    ..fresh
-                }
-            } else {
-                Slot {
-                    end: spec.end,
-                    planned: spec.capacity,
-                    dropped: false,
-                    ..*slot
-                }
-            };
-        }
-        slots.retain(|start, slot| {
-            if slot.day != plan.day || plan.slots.iter().any(|spec| spec.start == *start) {
-                return true;
-            }
-            slot.dropped = true;
-            slot.used() > 0
-        });
     }
 }
 

@@ -107,6 +107,7 @@ pub(super) fn plans(definition: &VenueDefinition, days: i32) -> Vec<SlotPlan> {
                 revision: revision(definition),
                 product: product.slug.clone(),
                 day,
+                release: Vec::new(),
                 slots: slots.collect(),
             });
         }

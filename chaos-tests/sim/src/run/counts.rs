@@ -40,6 +40,8 @@ pub(super) fn counts(
         counts.insert(name, count);
     }
     counts.extend(waivers_and_passes(verdicts));
+    let all = verdicts.iter().flat_map(|verdict| verdict.looked_at.iter().copied());
+    counts.extend(all.filter(|(name, _)| *name == "sales under limits"));
     for name in placement(history) {
         *counts.entry(name).or_default() += 1;
     }

@@ -53,6 +53,7 @@ fn seeds_with_every_fault_are_sound_and_repeatable() {
         "events of refunds",
         "reminders",
         "edits of catalogues",
+        "sales under limits",
         "prices changed by rules",
         "goods priced",
         "fees charged",

@@ -11,6 +11,7 @@ mod dates;
 #[path = "../support/meridian.rs"]
 mod meridian;
 mod properties;
+mod release;
 mod stories;
 
 use rotunda_booking::calendar::plan;

@@ -251,6 +251,7 @@ impl Museum {
                 revision,
                 product,
                 day: day(number),
+                release: Vec::new(),
                 slots: starts.into_iter().map(spec).collect(),
             })
         }));

@@ -2,6 +2,7 @@
 //! guides) or, if one of these has too few, from none.
 
 mod checks;
+mod limits;
 mod party;
 mod price;
 
@@ -17,6 +18,7 @@ use smallvec::SmallVec;
 use self::checks::{
     check_accompanied, check_claims, check_pools, check_quantities, check_sale_open, check_size, find_slots, resolve,
 };
+pub(crate) use self::limits::Applicant;
 pub(crate) use self::party::{check_rest, loses_group_price};
 use self::price::{check_total, price, sale_details};
 pub(crate) use self::price::{tax_rates, total_too_large};
@@ -97,6 +99,9 @@ fn hold_from_catalogue(
 ) -> Result<RecordId, CommandError> {
     let venue = command.venue;
     let selection = Selection::of_hold(transaction, catalogue, venue, request, extras)?;
+    if catalogue.has_limits {
+        selection.check_limits_of_hold(transaction, catalogue, venue, request.channel, extras)?;
+    }
     selection.check_pools(transaction, catalogue.definition.building_capacity)?;
     let lines_sold = selection.price(catalogue, request.channel)?;
     let sale = sale_details(catalogue, request, extras, &lines_sold, true, transaction.rules)?;
@@ -124,7 +129,7 @@ fn hold_from_catalogue(
         sale,
         ..booking
     };
-    let id = store(transaction, venue, &selection, booking)?;
+    let id = store(transaction, catalogue, venue, &selection, booking)?;
     if let Some(key) = command.key {
         index_key(transaction, id, key);
     }
@@ -145,6 +150,9 @@ pub(crate) fn hold_leg(
     let catalogue = transaction.known_catalogue(venue)?;
     let definition = &catalogue.definition;
     let selection = Selection::of_hold(transaction, &catalogue, venue, request, extras)?;
+    if catalogue.has_limits {
+        selection.check_limits_of_hold(transaction, &catalogue, venue, request.channel, extras)?;
+    }
     selection.check_pools(transaction, definition.building_capacity)?;
     let mut lines = selection.price(&catalogue, request.channel)?;
     for (line, price) in lines.iter_mut().zip(prices.unwrap_or_default()) {
@@ -172,7 +180,7 @@ pub(crate) fn hold_leg(
         sale,
         ..booking
     };
-    store(transaction, venue, &selection, booking)
+    store(transaction, &catalogue, venue, &selection, booking)
 }
 
 /// A hold without an idempotency key.
@@ -205,10 +213,14 @@ fn new_booking(transaction: &Transaction<'_>, request: &HoldRequest, deadline: T
 /// Stores a new hold. The caller has already moved its places to the held ones.
 fn store(
     transaction: &mut Transaction<'_>,
+    catalogue: &Catalogue,
     venue: VenueNo,
     selection: &Selection<'_>,
-    booking: Booking,
+    mut booking: Booking,
 ) -> Result<RecordId, CommandError> {
+    if catalogue.has_limits {
+        selection.take_limited(transaction, catalogue, venue, &mut booking)?;
+    }
     let id = transaction.next_record(venue);
     transaction.counters_mut(venue).bookings += 1;
     transaction.deadlines_mut().add(venue, booking.deadline, id.seq);

@@ -1,7 +1,7 @@
 //! Rebook: replaces the lines of a confirmed booking with others at the same venue. One entry frees the old places and
 //! takes the new ones, so the booking never loses its places, and nobody else is refused because of places that are
 //! about to become free. Visitors whose slot and ticket type stay the same keep their tickets. The booking's
-//! goods stay as they are.
+//! goods stay, and take the daily stock of the new day.
 
 mod discounts;
 
@@ -14,7 +14,7 @@ use rotunda_booking::{goods, money};
 
 use super::cancel::{must_be_confirmed, must_not_have_begun};
 use super::confirm::{is_public, requires_payment};
-use super::hold::{self, Selection};
+use super::hold::{self, Applicant, Selection};
 use super::kept_prices::KeptPrices;
 use super::line_visit::slot_of;
 use super::rows::{Booking, Line, Lines, PastIssue, RecordId};
@@ -24,6 +24,7 @@ use super::{find_booking, moved, views};
 use crate::catalogue::Catalogue;
 use crate::fees::NewFees;
 use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
+use crate::limits::{self, stock};
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::outbox::{self, Event};
 use crate::rows::RowsError;
@@ -147,7 +148,16 @@ impl<'a> NewPlaces<'a> {
             transaction,
             returned: &returned,
         };
+        if catalogue.has_limits {
+            selection.check_limits(
+                &mut pools,
+                catalogue,
+                &Applicant::of_exchange(booking, held, by.is_staff()),
+            )?;
+        }
         selection.check_pools(&mut pools, catalogue.definition.building_capacity)?;
+        let day = stock::day_of_goods(&selection.demands, transaction.now, 0);
+        stock::check_move(transaction, catalogue, venue, booking, day)?;
         let present = present?;
         // A manager who moves one visitor does not take the group price from the others.
         let group = if by.is_manager() { &booking.lines } else { &present };
@@ -279,6 +289,7 @@ impl<'a> NewPlaces<'a> {
         for (_, line) in booking.remaining_lines() {
             transaction.move_places(catalogue, slot_of(venue, line), line.places(), PlaceMove::Cancel)?;
         }
+        limits::release(transaction, venue, booking, &is_slot_line)?;
         for demand in &self.selection.demands {
             transaction.move_places(catalogue, demand.id, demand.places, PlaceMove::Hold)?;
             transaction.move_places(catalogue, demand.id, demand.places, PlaceMove::Sell)?;
@@ -286,6 +297,9 @@ impl<'a> NewPlaces<'a> {
         }
         booking.past.push(past);
         booking.lines = self.lines;
+        limits::count_places(transaction, catalogue, venue, booking)?;
+        let day = stock::day_of_goods(&self.selection.demands, transaction.now, 0);
+        stock::move_to(transaction, venue, booking, day)?;
         moved::remember(transaction, id, booking)?;
         booking.set_tax_rates(self.tax_rates);
         let mut added_fees = self.fees.enter(booking);

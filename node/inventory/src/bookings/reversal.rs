@@ -16,7 +16,7 @@ use crate::catalogue::Catalogue;
 use crate::ledger::{self, BookingPosting, SaleItem, Settlement};
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::outbox::{self, Event};
-use crate::{goods, invoices, passes};
+use crate::{goods, invoices, limits, passes};
 
 /// A cancellation that has passed its checks.
 #[derive(Default)]
@@ -240,6 +240,7 @@ impl Reversal {
         for (_, line) in taken.remaining_lines().filter(|(line, _)| selected(*line)) {
             transaction.move_places(&catalogue, slot_of(id.venue, line), line.places(), PlaceMove::Cancel)?;
         }
+        limits::release(transaction, id.venue, &taken, &selected)?;
         passes::void(transaction, id, &taken, selected)?;
         goods::withdraw_gift_cards(transaction, &taken, selected)?;
         let mut items = SaleItem::of(&taken, &catalogue, selected);

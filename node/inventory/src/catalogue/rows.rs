@@ -71,6 +71,8 @@ pub(crate) struct Catalogue {
     pub(crate) good_numbers: Vec<(u16, u16)>,
     /// The same for each id of a booking fee.
     pub(crate) fee_numbers: BTreeMap<String, (u16, u16)>,
+    /// Whether a product, unit or good has a limit of [`crate::limits`].
+    pub(crate) has_limits: bool,
 }
 
 impl Catalogue {
@@ -124,6 +126,18 @@ impl Catalogue {
             .map(|product| &product.terms)
             .chain(Some(&definition.terms));
         let has_terms = terms.any(|terms| terms.refund.is_some() || terms.change.is_some());
+        let is_limited = |product: &ProductDefinition| {
+            product.offer != Default::default()
+                || product
+                    .units
+                    .iter()
+                    .any(|unit| unit.rules.channels != Default::default())
+        };
+        let has_limits = definition.products.iter().any(is_limited)
+            || definition
+                .goods
+                .iter()
+                .any(|good| good.stock.is_some() || good.dates != Default::default());
         Some(Self {
             row,
             definition,
@@ -132,6 +146,7 @@ impl Catalogue {
             unit_numbers,
             good_numbers,
             fee_numbers,
+            has_limits,
         })
     }
 

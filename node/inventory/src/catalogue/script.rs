@@ -3,9 +3,10 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use rotunda_booking::catalogue::{
-    BundleDefinition, BundleUnitDefinition, Checkout, Opening, PriceLimits, PriceRule, Pricing, ProductDefinition,
-    ProductKind, UnitDefinition, VenueDefinition,
+    BundleDefinition, BundleUnitDefinition, Checkout, Offer, Opening, PriceLimits, PriceRule, Pricing,
+    ProductDefinition, ProductKind, UnitDefinition, VenueDefinition,
 };
+use rotunda_booking::command::Channel;
 use rotunda_booking::money;
 
 use crate::tests::script::World;
@@ -147,7 +148,7 @@ fn venue_definition(words: &[&str]) -> VenueDefinition {
     }
 }
 
-/// `product general timed hold=10 min=1 max=20`
+/// `product general timed hold=10 min=1 max=20 only=kiosk notice=24 keep=4`; places are kept for the counter.
 fn product(words: &[&str]) -> ProductDefinition {
     ProductDefinition {
         slug: words[1].to_owned(),
@@ -172,6 +173,16 @@ fn product(words: &[&str]) -> ProductDefinition {
         guides: count(words, "guides"),
         re_entry: words.contains(&"re-entry"),
         early_entry_minutes: 15,
+        offer: Offer {
+            channels: Channel::ALL
+                .iter()
+                .copied()
+                .filter(|channel| option(words, "only") == Some(channel.as_str()))
+                .collect(),
+            keep: Vec::from_iter(count(words, "keep").map(|places| (Channel::Counter, places))),
+            min_notice_hours: count(words, "notice").unwrap_or(0),
+            release: Vec::new(),
+        },
         pricing: Pricing {
             tax_basis_points: count(words, "tax"),
             ..Pricing::default()

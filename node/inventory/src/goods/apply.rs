@@ -1,5 +1,5 @@
 //! The rules for goods in a booking: checks and prices them for a hold, issues gift cards at the sale, and decides who
-//! may cancel them. Goods have no stock, so a hold takes nothing and an expiry returns nothing.
+//! may cancel them. [`crate::limits::stock`] has their stock and dates.
 
 use rotunda_booking::catalogue::{GoodDefinition, GoodKind};
 use rotunda_booking::command::{Channel, HoldExtras, Rules};
@@ -163,6 +163,7 @@ fn priced(catalogue: &Catalogue, line: &Resolved<'_>, quantity: u32) -> Result<G
     Ok(Good {
         good,
         group,
+        pool: None,
         name: line.good.name.clone(),
         kind: line.good.kind,
         quantity,

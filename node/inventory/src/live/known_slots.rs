@@ -108,6 +108,8 @@ mod tests {
                 day: ServiceDay(day),
                 offset_minutes: 0,
                 planned: 1,
+                release_shifts: Default::default(),
+                by_channel: Default::default(),
                 operator_capacity: None,
                 closed: false,
                 dropped: false,

@@ -58,14 +58,19 @@ impl SlotViews {
         for (position, slots) in slots {
             let product = &catalogue.definition.products[*position];
             for (id, slot) in slots {
-                let changes = [Some(slot.end), product.on_sale, pools::cutoff_time(product, *id)];
+                let view = pools::slot_view(hours, building, product, (*id, *slot), time)?;
+                let changes = [
+                    Some(slot.end),
+                    product.on_sale,
+                    pools::cutoff_time(product, *id),
+                    product.offer.notice_ends(id.start),
+                    view.limits.as_ref().and_then(|limits| limits.on_sale_at),
+                ];
                 for change in changes.into_iter().flatten().filter(|change| *change > time) {
                     found.next_timed_change = found.next_timed_change.min(change);
                 }
                 include_slot(&mut found.days, *id, slot);
-                found
-                    .slots
-                    .push(pools::slot_view(hours, building, product, (*id, *slot), time)?);
+                found.slots.push(view);
             }
         }
         Ok(found)

@@ -21,6 +21,7 @@ use crate::drawers::Drawer;
 use crate::invoices::{BookingDocuments, DocumentCounters, RecipientHistory, RecipientRow, TaxBalances};
 use crate::keys::{self, Key, Table};
 use crate::ledger::{LedgerSums, SumsStart};
+use crate::limits::stock::StockRow;
 use crate::orders::{ContactRevision, ContactRow, TaskRow};
 use crate::owed::LinesRead;
 use crate::passes::{PassCounts, PassDays, PassEdition, PassState, PassVisit};
@@ -53,6 +54,7 @@ pub(crate) struct RowCaches {
     pass_days: Cache<PassDays>,
     pass_counts: Cache<PassCounts>,
     tours: Cache<Tour>,
+    stock: Cache<StockRow>,
     keys: Cache<TicketKeys>,
     ledger_sums: Cache<LedgerSums>,
     sums_starts: Cache<SumsStart>,
@@ -125,6 +127,7 @@ cached_rows! {
     PassDays pass_days KEPT_MEDIUM;
     PassCounts pass_counts KEPT_MEDIUM;
     Tour tours KEPT;
+    StockRow stock KEPT;
     TicketKeys keys KEPT;
     LedgerSums ledger_sums KEPT_MEDIUM;
     SumsStart sums_starts KEPT;

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use rotunda_booking::codec::wire::Wire;
 use rotunda_booking::command::Rules;
 use rotunda_booking::ids::{CommandKey, VenueNo};
+use rotunda_booking::limits::ChannelPlaces;
 use rotunda_booking::outcome::{Refusal, RefusalCode};
 use rotunda_booking::time::Timestamp;
 
@@ -19,6 +20,7 @@ use crate::bookings::{Booking, Deadlines, Record, RecordId};
 use crate::catalogue::{Catalogue, CatalogueRow};
 use crate::idempotency::CommandKeys;
 use crate::keys::{self, Key};
+use crate::limits;
 use crate::outbox::PendingEvents;
 use crate::probes::Reserve;
 use crate::rows::{Rows, RowsError};
@@ -294,6 +296,12 @@ impl Transaction<'_> {
         Ok(())
     }
 
+    /// What each channel has taken of a slot, for modification.
+    pub(crate) fn places_by_channel(&mut self, id: SlotId) -> Result<Option<&mut ChannelPlaces>, RowsError> {
+        let slot = self.inventory.slots.get_mut(self.rows, id)?.as_mut();
+        Ok(slot.map(|slot| &mut slot.by_channel))
+    }
+
     /// Slots of a product whose start is in `from..to`, including changes of this entry.
     pub(crate) fn slots_between(&mut self, from: SlotId, to: SlotId) -> Result<Vec<(SlotId, Slot)>, RowsError> {
         let mut ids: Vec<SlotId> = self
@@ -433,7 +441,7 @@ impl Transaction<'_> {
         Ok(())
     }
 
-    /// Changes the places of all remaining lines of a booking.
+    /// Changes the places of all remaining lines of a booking. A release also returns its goods to their stock.
     pub(crate) fn move_booking_places(
         &mut self,
         venue: VenueNo,
@@ -453,6 +461,9 @@ impl Transaction<'_> {
                 start: line.start,
             };
             self.move_places(&catalogue, id, line.places(), change)?;
+        }
+        if change == PlaceMove::Release {
+            limits::release(self, venue, booking, &|_| true)?;
         }
         Ok(())
     }

@@ -17,6 +17,7 @@ use super::{changes, extend};
 use crate::bookings::{Booking, Record, RecordId, cancel, hold, is_dropped, sell, slot_of, views};
 use crate::keys::Key;
 use crate::ledger::Settlement;
+use crate::limits::{self, stock};
 use crate::machine::{CommandError, PlaceMove, Transaction};
 use crate::outbox::{self, Event};
 use crate::relay::reminders;
@@ -260,7 +261,7 @@ fn takes_place(transaction: &mut Transaction<'_>, venue: VenueNo, booking: &Book
     Ok(true)
 }
 
-/// Takes the places of an expired hold again, if all of them are free and can still be sold.
+/// Takes the places and goods of an expired hold again, if all of them are free and can still be sold.
 pub(super) fn hold_again(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
@@ -297,6 +298,13 @@ pub(super) fn hold_again(
             return Ok(false);
         }
     }
+    let has_room = demands
+        .iter()
+        .all(|demand| limits::has_room(demand, booking.channel, transaction.now));
+    if !has_room || stock::first_short(transaction, &catalogue, venue, booking, &|good| good.pool)?.is_some() {
+        return Ok(false);
+    }
+    limits::take(transaction, &catalogue, venue, booking)?;
     for demand in &demands {
         transaction.move_places(&catalogue, demand.id, demand.places, PlaceMove::Hold)?;
     }

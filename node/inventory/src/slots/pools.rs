@@ -10,6 +10,7 @@ use rotunda_booking::time::Timestamp;
 
 use super::rows::hours::{BUCKETS_PER_HOUR, BuildingHour, BuildingHourId, GuideHour, GuideHourId, Span};
 use super::rows::{Slot, SlotId};
+use crate::limits;
 use crate::rows::RowsError;
 
 /// Returns the places taken in the building and the tours in progress: from the caches when a log entry is applied, and
@@ -153,14 +154,12 @@ pub(crate) fn slot_view(
         SlotStatus::Closed
     } else if !is_on_sale(product, now) {
         SlotStatus::NotOnSale
-    } else if vacancies == 0 {
-        SlotStatus::SoldOut
-    } else if u64::from(vacancies) * 5 < u64::from(capacity) {
-        SlotStatus::Limited
     } else {
-        SlotStatus::Available
+        SlotStatus::of_places(vacancies, capacity)
     };
+    let has_limits = product.offer.limits_slots();
     Ok(SlotView {
+        limits: has_limits.then(|| Box::new(limits::of_slot(product, id.start, &slot, now))),
         slot: SlotRef {
             product: product.slug.clone(),
             start: id.start,

@@ -4,10 +4,12 @@ pub(super) mod hours;
 
 use rotunda_booking::codec::wire::Wire;
 use rotunda_booking::ids::VenueNo;
+use rotunda_booking::limits::ChannelPlaces;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 
 use self::hours::Span;
 use crate::keys::Key;
+use crate::limits::ReleaseShifts;
 use crate::mutant::mutant;
 use crate::values::Row;
 
@@ -34,6 +36,12 @@ pub(crate) struct Slot {
     pub(crate) offset_minutes: i16,
     /// Capacity according to the catalogue.
     pub(crate) planned: u32,
+    /// See [`ReleaseShifts`].
+    #[wire(added = 112)]
+    pub(crate) release_shifts: ReleaseShifts,
+    /// Places that each channel has held or sold while the product kept places.
+    #[wire(added = 113)]
+    pub(crate) by_channel: ChannelPlaces,
     /// Capacity set by staff, which overrides the catalogue's.
     pub(crate) operator_capacity: Option<u32>,
     /// Closed by staff.

@@ -2,6 +2,7 @@
 //! are kept: if the plan contains such a slot, the slot gets the plan's capacity; otherwise it is marked as dropped,
 //! which closes it to further sales.
 
+use rotunda_booking::catalogue::Offer;
 use rotunda_booking::command::{SlotPlan, SlotSpec};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Outcome, Refusal, RefusalCode};
@@ -9,7 +10,7 @@ use rotunda_booking::time::{DAY, Timestamp};
 
 use super::rows::{PlanRow, Slot, SlotId};
 use crate::machine::{CommandError, Transaction};
-use crate::outbox;
+use crate::{limits, outbox};
 
 /// Maximum number of slots in a plan: more than one every five minutes on a day of 25 hours.
 const MAX_SLOTS_A_DAY: usize = 512;
@@ -53,7 +54,7 @@ pub(crate) fn set_slots(
         let id = id_at(spec.start);
         let before = transaction.slot(id)?;
         added += u32::from(before.is_none());
-        let after = planned(before, spec, plan);
+        let after = planned(before, spec, plan, &catalogue.definition.products[position].offer);
         if before != Some(after) {
             transaction.set_slot(id, Some(after))?;
             if before.is_some() || planned_before {
@@ -88,13 +89,15 @@ pub(crate) fn set_slots(
 }
 
 /// The slot according to the plan, as far as its sales permit.
-fn planned(before: Option<Slot>, spec: &SlotSpec, plan: &SlotPlan) -> Slot {
+fn planned(before: Option<Slot>, spec: &SlotSpec, plan: &SlotPlan, offer: &Offer) -> Slot {
     let fresh = Slot {
         end: spec.end,
         occupies_until: spec.occupies_until,
         day: plan.day,
         offset_minutes: spec.offset_minutes,
         planned: spec.capacity,
+        release_shifts: limits::release_shifts(offer, plan, spec.offset_minutes),
+        by_channel: Default::default(),
         operator_capacity: None,
         closed: false,
         dropped: false,
@@ -115,6 +118,7 @@ fn planned(before: Option<Slot>, spec: &SlotSpec, plan: &SlotPlan) -> Slot {
             let mut slot = Slot {
                 end: spec.end,
                 planned: spec.capacity,
+                release_shifts: limits::release_shifts(offer, plan, before.offset_minutes),
                 dropped: false,
                 ..before
             };

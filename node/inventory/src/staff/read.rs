@@ -151,6 +151,7 @@ fn slots(venue: &Venue<'_>, from: ServiceDay, to: ServiceDay, only_booked: bool)
 
 fn of_former_product(product: &str, start: Timestamp, slot: &Slot) -> SlotView {
     SlotView {
+        limits: None,
         slot: SlotRef {
             product: product.to_owned(),
             start,

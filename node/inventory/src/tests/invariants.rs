@@ -29,6 +29,8 @@ fn slot() -> Slot {
         day: ServiceDay(0),
         offset_minutes: 0,
         planned: 10,
+        release_shifts: Default::default(),
+        by_channel: Default::default(),
         operator_capacity: None,
         closed: false,
         dropped: false,

@@ -94,6 +94,7 @@ impl Shard {
             revision: catalogue::revision(&definition()),
             product: "general".to_owned(),
             day,
+            release: Vec::new(),
             slots: vec![slot],
         };
         self.apply(Operation::SetSlots(plan));

@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use rotunda_booking::command::Channel;
 use rotunda_booking::ids::SlotRef;
+use rotunda_booking::limits::SlotLimits;
 use rotunda_booking::live::{ChangeSet, VenueCatalogue, has_begun};
 use rotunda_booking::outcome::SlotView;
 use rotunda_booking::pricing::{Sale, next_change};
@@ -78,11 +80,13 @@ pub struct RemovedSlot {
     pub slot: SlotRef,
 }
 
-/// The slots that a request is about, and whether they are shown to a counter.
+/// The slots that a request is about, and to whom they are shown.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Range {
     /// True for the sales channel `counter`, which sells a slot that has begun until admission ends.
     pub at_counter: bool,
+    /// The channel whose limits and prices are shown.
+    pub channel: Channel,
     /// Position of the product in the catalogue; `None` for all products.
     pub product: Option<usize>,
     /// First service day.
@@ -267,7 +271,10 @@ impl CalendarSnapshot {
             let slots = product_day.slots.len();
             let id = id(*position);
             let kept = allocated(product_day.slots.capacity() * size_of::<SlotState>()) + slots * allocated(id);
-            PRODUCT_DAY_BYTES + kept + slots * (MESSAGE_BYTES + id)
+            // Once in the slot, and once in the message.
+            let has_limits = product_day.slots.first().is_some_and(|slot| slot.view.limits.is_some());
+            let limits = usize::from(has_limits) * 2 * allocated(size_of::<SlotLimits>());
+            PRODUCT_DAY_BYTES + kept + slots * (MESSAGE_BYTES + id + limits)
         });
         self.catalogue_bytes + product_days.sum::<usize>() + self.gone.capacity() * size_of::<RemovedSlot>()
     }

@@ -126,6 +126,12 @@ codes! {
     NotOnSale "not_on_sale" 409 Conflict false "Sale has not begun"
         "The venue does not sell this slot yet."
         "Try again when the sale has begun, with a new Idempotency-Key.";
+    WrongChannel "wrong_channel" 409 Conflict false "Not sold through this channel"
+        "The `channels` of the product or unit lack the request's. Without a kiosk's token, `kiosk` counts as `web`."
+        "Choose another product or unit, or buy it through a channel that `errors` names.";
+    NoticeTooShort "notice_too_short" 409 Conflict false "The slot begins too soon"
+        "The slot begins in less than the product's `min_notice_hours`."
+        "Choose a later slot, or ask the venue: counter and telephone need no notice.";
     SlotClosed "slot_closed" 409 Conflict false "The slot is closed"
         "The venue's staff closed the slot, or a tour was cancelled because too few people booked it."
         "Choose another slot.";
@@ -443,6 +449,8 @@ impl Code {
             RefusalCode::PriceChanged => Self::PriceChanged,
             RefusalCode::SlotInPast => Self::SlotInPast,
             RefusalCode::NotOnSale => Self::NotOnSale,
+            RefusalCode::WrongChannel => Self::WrongChannel,
+            RefusalCode::NoticeTooShort => Self::NoticeTooShort,
             RefusalCode::SlotClosed => Self::SlotClosed,
             RefusalCode::UnknownSlot => Self::UnknownSlot,
             RefusalCode::UnknownProduct => Self::UnknownProduct,

@@ -14,7 +14,7 @@ use http::header::{ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, ETAG, RETRY
 use http::{HeaderMap, HeaderValue, StatusCode};
 use hyper::body::{Frame, SizeHint};
 use rotunda_booking::catalogue::ProductDefinition;
-use rotunda_booking::live::fits;
+use rotunda_booking::command::Channel;
 use rotunda_front::call::{Call, ROTUNDA_COMMIT, commit_token, raw_json, unavailable};
 use rotunda_front::gzip;
 use rotunda_front::limits::memory_budget::{Share, allocated};
@@ -30,9 +30,8 @@ use tokio::task::spawn_blocking;
 use tokio::time::timeout_at;
 
 use super::as_of;
-use super::prices::PriceLists;
+use super::slots::ChannelSlots;
 use super::sold_later::sold_later;
-use crate::views::Slot;
 
 /// Shorter responses are not compressed: they fit into one or two packets anyway. A day of one product, 7 KB, shrinks
 /// to half a KB. Setting up the compressor takes about as long as compressing 50 KB of slots, but happens once for all
@@ -55,7 +54,10 @@ pub(super) async fn from_snapshot(
     key: AnswerKey,
 ) -> Result<Response, Problem> {
     let answer = cached_or_new(slug, venue, &view, &key);
-    let tag = format!("\"{}\"", etag(view.shard, answer.changed, key.0.at_counter));
+    let tag = format!(
+        "\"{}\"",
+        etag(view.shard, answer.changed, key.0.at_counter, key.0.channel)
+    );
     let commit_token = commit_token(view.shard, view.index);
     let mut response = if call.has_etag(&tag) {
         StatusCode::NOT_MODIFIED.into_response()
@@ -78,10 +80,13 @@ pub(super) async fn from_snapshot(
 }
 
 /// The opaque part of the entity tag. Responses for the sales channel `counter` have tags of their own, because
-/// counters still sell slots that have begun.
-pub(super) fn etag(shard: u64, index: u64, at_counter: bool) -> String {
+/// counters still sell slots that have begun. So do channels with their own limits or prices.
+pub(super) fn etag(shard: u64, index: u64, at_counter: bool, channel: Channel) -> String {
     let at_counter = if at_counter { "-counter" } else { "" };
-    format!("{shard}-{index}{at_counter}")
+    match channel {
+        Channel::Web => format!("{shard}-{index}{at_counter}"),
+        own => format!("{shard}-{index}{at_counter}-as-{}", own.as_str()),
+    }
 }
 
 /// The cached response for this request if it is still current, otherwise a new one whose slots may have to be
@@ -272,7 +277,7 @@ fn head(slug: &str, view: &View, range: &Range) -> Vec<u8> {
     put_json(&mut head, &as_of(view));
     let is_wanted = |position, _: &ProductDefinition| range.product.is_none_or(|product| product == position);
     let definition = &view.snapshot.catalogue.definition;
-    let later = sold_later(definition, is_wanted, (range.from, range.to), view.time);
+    let later = sold_later(definition, range.channel, is_wanted, (range.from, range.to), view.time);
     if !later.is_empty() {
         head.extend_from_slice(b",\"sold_later\":");
         put_json(&mut head, &later);
@@ -299,7 +304,7 @@ pub(super) fn put_slots(
     let definition = &view.snapshot.catalogue.definition;
     body.write_all(b"[")?;
     let mut is_first = true;
-    let mut prices = PriceLists::new(definition, rotunda_booking::command::Channel::Web, units);
+    let mut of_channel = ChannelSlots::new(definition, range.channel, units, view.time);
     for (position, product_day) in view.snapshot.product_days(range) {
         let Some(product) = definition.products.get(position) else {
             continue;
@@ -311,15 +316,13 @@ pub(super) fn put_slots(
                     day.push(b',');
                 }
                 let ended = shown.begun && !range.at_counter;
-                let fits = (!units.is_empty()).then(|| !ended && fits(product, units, &shown.view));
-                let slot = Slot::new(&shown.view, prices.offer(position, &shown.view, view.time));
-                put_json(&mut day, &slot.closed_if(ended).with_fits(fits));
+                put_json(&mut day, &of_channel.show(Some(position), &shown.view, ended));
             }
             day
         };
         let is_as_for_visitors = !range.at_counter || !product_day.slots.iter().any(|shown| shown.begun);
         let day = match units {
-            [] if is_as_for_visitors => product_day.written(days, write),
+            [] if is_as_for_visitors && range.channel == Channel::Web => product_day.written(days, write),
             _ => write().into(),
         };
         if !day.is_empty() {
@@ -354,5 +357,7 @@ pub(super) fn slot_bytes(product: &ProductDefinition) -> usize {
     let highest_set = set.map(|(_, price)| *price).max().unwrap_or(0);
     let units = product.units.iter();
     let units = units.map(|unit| 49 + digits(unit.price.max(highest_set)) + raised + unit.slug.len());
-    265 + 2 * product.slug.len() + units.sum::<usize>() + super::prices::extra_bytes(product)
+    // `on_sale_at` and `bookable_until`.
+    let limits = if product.offer.limits_slots() { 90 } else { 0 };
+    265 + limits + 2 * product.slug.len() + units.sum::<usize>() + super::prices::extra_bytes(product)
 }

@@ -5,11 +5,13 @@
 //! snapshot. No slot is serialized or copied, so responses are not cached.
 
 use axum::response::Response;
+use rotunda_booking::calendar::first_release;
 use rotunda_booking::catalogue::{ProductDefinition, VenueDefinition};
+use rotunda_booking::command::Channel;
 use rotunda_booking::live::bookable_until;
 use rotunda_booking::money::Payable;
 use rotunda_booking::outcome::{SlotStatus, SlotView};
-use rotunda_booking::pricing::{Sale, unit_price};
+use rotunda_booking::pricing::{Basket, Sale, unit_price};
 use rotunda_booking::query::Answer;
 use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, PathParams, ROTUNDA_COMMIT, commit_token, json_with_weak_etag};
@@ -20,7 +22,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::SlotQuery;
-use crate::catalogue::search::{lowest_price, price_from};
+use crate::catalogue::search::lowest_price;
 use crate::catalogue::venues::venue_catalogue;
 use crate::views::{AsOf, Money};
 
@@ -42,9 +44,13 @@ pub(crate) struct Day<'a> {
     day: String,
     status: DayStatus,
     /// Only if the day is `available` or `limited`: the lowest price for a visitor who comes alone and has no
-    /// membership or other claim, over the slots with places left and after price rules.
+    /// membership or other claim, over the slots with places left after price rules and with fees.
     #[serde(skip_serializing_if = "Option::is_none")]
     price_from: Option<Money<'a>>,
+    /// For products with a `release`: when the first or further places of the day go on sale.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    on_sale_at: Option<String>,
 }
 
 /// Whether a day can be booked.
@@ -57,11 +63,12 @@ pub(crate) enum DayStatus {
     Limited,
     /// Slots are on sale, but none has places left.
     SoldOut,
-    /// The venue does not open, the product does not take place, or the staff have closed all slots.
+    /// The venue does not open, the product does not take place or is not sold through the channel, or the staff have
+    /// closed all slots.
     Closed,
     /// The venue opens, but does not sell this day yet.
     NotOnSale,
-    /// The day is past, or it is today and no slot can be booked any more.
+    /// The day is past, or its slots have begun or are within the product's notice.
     Over,
 }
 
@@ -78,6 +85,8 @@ struct DayTotals {
     price_from: Option<i64>,
     /// Whether any slot waits for the start of its product's sale.
     is_sold_later: bool,
+    /// The next release of any slot.
+    on_sale_at: Option<Timestamp>,
     /// Whether the time for booking any slot has passed.
     has_past_slots: bool,
     /// Whether any slot whose time has not passed is closed.
@@ -88,6 +97,10 @@ struct DayTotals {
 struct Summary<'a> {
     query: &'a SlotQuery,
     definition: &'a VenueDefinition,
+    /// The channel whose limits and prices count.
+    channel: Channel,
+    /// The requested products that the channel sells, each with its last planned day.
+    products: Vec<(&'a ProductDefinition, Option<ServiceDay>)>,
     /// The last day for which all requested products have slots; `None` if one of them has no plan yet.
     planned_through: Option<ServiceDay>,
     now: Timestamp,
@@ -105,8 +118,12 @@ impl<'a> Summary<'a> {
     ) -> Self {
         let plans = definition.products.iter().zip(planned_through);
         let plans = plans.filter(|(product, _)| query.product.as_ref().is_none_or(|slug| *slug == product.slug));
+        let channel = query.channel(definition);
+        let plans = plans.filter(|(product, _)| product.is_sold_in(channel));
         Self {
             query,
+            channel,
+            products: plans.clone().map(|(product, through)| (product, *through)).collect(),
             definition,
             planned_through: plans.map(|(_, through)| *through).min().unwrap_or(Some(query.to)),
             now,
@@ -115,8 +132,11 @@ impl<'a> Summary<'a> {
     }
 
     fn add<'s>(&mut self, product: &ProductDefinition, slots: impl IntoIterator<Item = &'s SlotView>) {
+        if !product.is_sold_in(self.channel) {
+            return;
+        }
         // The matching rules of the last slot, and its lowest price. Most slots have those of their neighbour.
-        let mut known = (0, price_from(product));
+        let mut known = (0, lowest_price(product, self.channel, |unit| unit.price));
         for slot in slots {
             let position = usize::try_from(slot.day.0 - self.query.from.0).ok();
             let Some(day) = position.and_then(|position| self.totals.get_mut(position)) else {
@@ -127,8 +147,14 @@ impl<'a> Summary<'a> {
             } else {
                 bookable_until(product, slot)
             };
+            let notice_ends = product
+                .offer
+                .notice_ends(slot.slot.start)
+                .filter(|_| !self.channel.is_staff());
+            let slot = &*slot.for_channel(product, self.channel);
+            day.on_sale_at = day.on_sale_at.into_iter().chain(slot.on_sale_at()).min();
             match slot.status {
-                _ if self.now >= sold_until => day.has_past_slots = true,
+                _ if self.now >= notice_ends.unwrap_or(sold_until) => day.has_past_slots = true,
                 SlotStatus::Closed => day.has_closed_slots = true,
                 SlotStatus::NotOnSale => day.is_sold_later = true,
                 SlotStatus::Available | SlotStatus::Limited | SlotStatus::SoldOut => {
@@ -142,16 +168,8 @@ impl<'a> Summary<'a> {
                             let step = Payable::of(&self.definition.currency).step;
                             known = (
                                 rules,
-                                lowest_price(product, |unit| {
-                                    unit_price(
-                                        product,
-                                        unit,
-                                        &sale,
-                                        &rotunda_booking::pricing::Basket::single(
-                                            rotunda_booking::command::Channel::Web,
-                                        ),
-                                        step,
-                                    )
+                                lowest_price(product, self.channel, |unit| {
+                                    unit_price(product, unit, &sale, &Basket::single(self.channel), step)
                                 }),
                             );
                         }
@@ -167,9 +185,19 @@ impl<'a> Summary<'a> {
     fn takes_place(&self, day: ServiceDay) -> bool {
         let mut products = self.definition.products.iter();
         match products.find(|product| self.query.product.as_ref() == Some(&product.slug)) {
-            Some(product) => self.definition.takes_place(product, day),
+            Some(product) => product.is_sold_in(self.channel) && self.definition.takes_place(product, day),
             None => self.definition.is_open(day),
         }
+    }
+
+    /// The next release for a day, also of products that have no slots on it yet.
+    fn on_sale_at(&self, day: ServiceDay, totals: &DayTotals) -> Option<Timestamp> {
+        let unplanned = self.products.iter().filter(|(_, through)| *through < Some(day));
+        let times = unplanned.filter_map(|(product, _)| {
+            let at = first_release(self.definition, product, day)?;
+            (at > self.now && self.definition.takes_place(product, day)).then_some(at)
+        });
+        times.chain(totals.on_sale_at).min()
     }
 
     /// Slots that can be booked decide first, so the result never hides a place that a hold would get.
@@ -208,10 +236,17 @@ impl<'a> Summary<'a> {
                 let status = self.status(day, totals, today);
                 tag.number(status as u64)
                     .number(totals.price_from.unwrap_or_default().unsigned_abs());
+                let on_sale_at = self
+                    .on_sale_at(day, totals)
+                    .filter(|_| !matches!(status, DayStatus::Over | DayStatus::Closed));
+                if let Some(at) = on_sale_at {
+                    tag.number(at.0.unsigned_abs());
+                }
                 Day {
                     day: day.to_string(),
                     status,
                     price_from: totals.price_from.map(|price| Money::new(price, currency)),
+                    on_sale_at: on_sale_at.map(|at| super::sold_later::local_time(self.definition, at)),
                 }
             });
         let commit = commit_token(as_of.shard, as_of.index);

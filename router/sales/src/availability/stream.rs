@@ -30,7 +30,7 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep, tim
 use utoipa::ToSchema;
 
 use super::answer::{expected_bytes, put_json, put_slots};
-use super::prices::PriceLists;
+use super::slots::ChannelSlots;
 use super::{SlotQuery, as_of};
 use crate::views::{AsOf, Slot};
 
@@ -149,7 +149,7 @@ pub(crate) async fn stream(call: Call, PathParams(slug): PathParams<String>) -> 
         state: call.state.clone(),
         venue,
         range,
-        product: slot_query.product,
+        query: slot_query,
         // The snapshot does not know changes before `base`. A client with an older id gets all slots again.
         sent_index: last_id.filter(|id| *id >= view.snapshot.base),
         ahead_since: Instant::now(),
@@ -230,7 +230,7 @@ struct EventStream {
     state: Arc<RouterState>,
     venue: Arc<WatchedVenue>,
     range: Range,
-    product: Option<String>,
+    query: SlotQuery,
     /// Log index up to which the client has all changes.
     sent_index: Option<u64>,
     /// When `sent_index` was last known not to be ahead of this router's snapshot; see [`MAX_TIME_AHEAD`].
@@ -291,8 +291,9 @@ impl EventStream {
     /// The event with everything that the client does not have yet, if there is anything.
     fn event_for(&mut self, view: &View) -> Option<Bytes> {
         self.lacks_memory = false;
-        // In a new catalogue the product may have another position, or be missing.
-        if let Some(product) = &self.product {
+        // A new catalogue may give the channel its own rules, and move or remove the product.
+        self.range.channel = self.query.channel(&view.snapshot.catalogue.definition);
+        if let Some(product) = &self.query.product {
             self.range.product = Some(view.snapshot.product(product)?);
         }
         match self.sent_index {
@@ -375,7 +376,7 @@ fn event_start(kind: &str, view: &View) -> Vec<u8> {
 
 fn write_changes(view: &View, range: &Range, sent_index: u64) -> Vec<u8> {
     let definition = &view.snapshot.catalogue.definition;
-    let mut prices = PriceLists::new(definition, rotunda_booking::command::Channel::Web, &[]);
+    let mut of_channel = ChannelSlots::new(definition, range.channel, &[], view.time);
     let event = AvailabilityEvent {
         as_of: as_of(view),
         slots: view
@@ -383,7 +384,7 @@ fn write_changes(view: &View, range: &Range, sent_index: u64) -> Vec<u8> {
             .changes(range, sent_index)
             .map(|(position, shown)| {
                 let ended = shown.begun && !range.at_counter;
-                Slot::new(&shown.view, prices.offer(position, &shown.view, view.time)).closed_if(ended)
+                of_channel.show(Some(position), &shown.view, ended)
             })
             .collect(),
         gone: view

@@ -1,6 +1,8 @@
 //! Goods: items, donations and gift cards, which a venue sells without a slot. This module has the route that lists
 //! them, and their JSON in the requests and responses of bookings and orders.
 
+mod stock;
+
 use axum::response::Response;
 use rotunda_booking::catalogue::{GoodDefinition, GoodKind, Stock, VenueDefinition, tax_rate};
 use rotunda_booking::command::HoldExtras;
@@ -17,6 +19,7 @@ use rotunda_protocol::version::ORDERS;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use self::stock::DayOfGoods;
 use super::venues::{as_of, venue_catalogue};
 use crate::views::{AsOf, Money};
 
@@ -75,6 +78,15 @@ pub(crate) struct Good<'a> {
     /// The days for which it is sold, in the notation of the catalogue file; missing for all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     dates: Vec<String>,
+    /// With `day`, for a good with `dates`: whether it is sold for that day.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    on_sale: Option<bool>,
+    /// With `day`, for a good with a stock: how many of it are held or sold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    taken: Option<u32>,
+    /// With `day`, for a good with a stock: how many can still be sold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    left: Option<u32>,
     /// For a pass: ids of the venues that admit it.
     #[serde(skip_serializing_if = "Option::is_none")]
     venues: Option<&'a [String]>,
@@ -134,6 +146,7 @@ impl From<GoodKind> for GoodKindName {
 #[utoipa::path(
     get, path = "/v1/venues/{venue}/goods", tag = "catalogue",
     params(
+        ("day" = Option<String>, Query, description = "Adds `on_sale`, `taken` and `left` for a visit on this day, such as `2027-01-15`; `today` for a sale without a visit"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
     ),
     responses(
@@ -144,18 +157,24 @@ impl From<GoodKind> for GoodKindName {
     ),
 )]
 pub(crate) async fn list(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
-    call.parameters([])?;
+    let [day] = call.parameters(["day"])?;
     let catalogue = venue_catalogue(&call, &slug).await?;
     let venue = &catalogue.definition;
     let mut localizer = Localizer::of(&call.headers);
     let goods = venue.goods.iter().map(|good| Good::new(venue, good, &mut localizer));
-    let body = Goods {
+    let mut body = Goods {
         venue: &venue.slug,
         goods: goods.collect(),
         as_of: as_of(&catalogue),
     };
     let mut tag = Fingerprint::of("goods");
     tag.number(catalogue.revision).number(localizer.chosen());
+    if let Some(day) = day {
+        let day = DayOfGoods::read(&call, venue, &day).await?;
+        for (shown, good) in body.goods.iter_mut().zip(&venue.goods) {
+            day.add_to(shown, good, &mut tag);
+        }
+    }
     let response = json_with_weak_etag(&call, &format!("\"{:016x}\"", tag.hash64()), &body);
     Ok(localizer.add_headers(response))
 }
@@ -184,6 +203,9 @@ impl<'a> Good<'a> {
             stock,
             stock_per_day,
             dates: good.dates.texts(),
+            on_sale: None,
+            taken: None,
+            left: None,
             venues: pass.map(|pass| &pass.venues[..]),
             products: pass.map(|pass| &pass.products[..]).filter(|ids| !ids.is_empty()),
             use_within_days: pass.map(|pass| pass.use_within_days),
@@ -290,7 +312,7 @@ pub(crate) fn fingerprint_goods(fingerprint: &mut Fingerprint, extras: Option<&H
 /// The place in a request that a refused hold names by `line`; `None` if that is a slot line.
 pub(crate) fn pointer(code: RefusalCode, line: u16) -> Option<String> {
     let field = match code {
-        RefusalCode::QuantityOutOfRange => "quantity",
+        RefusalCode::SoldOut | RefusalCode::QuantityOutOfRange => "quantity",
         RefusalCode::InvalidAmount => "amount",
         _ => "good",
     };

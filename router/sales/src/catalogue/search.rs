@@ -10,9 +10,12 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use futures::future::join_all;
+use rotunda_booking::calendar::first_release;
 use rotunda_booking::catalogue::{ProductDefinition, UnitDefinition, VenueDefinition};
+use rotunda_booking::command::Channel;
 use rotunda_booking::money::currency_digits;
-use rotunda_booking::time::ServiceDay;
+use rotunda_booking::pricing::total_with_fees;
+use rotunda_booking::time::{ServiceDay, Timestamp};
 use rotunda_front::call::{Call, invalid_parameter};
 use rotunda_front::catalogue_cache::CachedCatalogue;
 use rotunda_front::folded_text::folded;
@@ -87,6 +90,8 @@ pub(crate) struct Search {
     /// The city, case-folded.
     city: Option<String>,
     open_on: Option<ServiceDay>,
+    /// The time of the request.
+    now: Timestamp,
     /// Lowest and highest price, in minor units.
     price: Option<(i64, i64)>,
     currency: Option<String>,
@@ -105,6 +110,7 @@ impl Search {
             return Err(invalid_parameter("network", "there is no such network"));
         }
         let mut search = Self::read(parameters)?;
+        search.now = call.state.backend.now();
         if search.price.is_some() && search.currency.is_none() {
             let mut currencies = BTreeSet::new();
             visit_catalogues(call, &search.venues(call)?, |catalogue| {
@@ -137,6 +143,7 @@ impl Search {
             words: q.split_whitespace().map(str::to_owned).collect(),
             city: text("city", parameters.city)?,
             open_on: open_on.transpose()?,
+            now: Timestamp::default(),
             price: price(parameters.price_min.as_deref(), parameters.price_max.as_deref())?,
             currency: currency(parameters.currency)?,
         })
@@ -178,7 +185,9 @@ impl Search {
             let planned = catalogue.planned_through.get(*position).copied().flatten();
             texts.get(*position).is_some_and(|text| self.has_words(text))
                 && self.costs(product)
-                && self.open_on.is_none_or(|day| is_sold(venue, product, planned, day))
+                && self
+                    .open_on
+                    .is_none_or(|day| is_sold(venue, product, planned, day, self.now))
         });
         wanted.map(|(position, _)| position).collect()
     }
@@ -201,34 +210,47 @@ impl Search {
 
 /// The lowest price for a visitor who comes alone and has no membership or other claim. Units that need company or a
 /// claim count only if the product has no others: nearly every museum admits accompanied children free of charge, and
-/// would otherwise match any `price_max`.
+/// would otherwise match any `price_max`. The price includes booking fees.
 pub(crate) fn price_from(product: &ProductDefinition) -> i64 {
-    lowest_price(product, |unit| unit.price)
+    lowest_price(product, Channel::Web, |unit| unit.price)
 }
 
-/// Like [`price_from`], with other prices than the list prices.
-pub(crate) fn lowest_price(product: &ProductDefinition, price: impl Fn(&UnitDefinition) -> i64) -> i64 {
-    let by_itself = product
-        .units
-        .iter()
-        .filter(|unit| unit.requires.is_none() && unit.accompanied_by.is_empty());
-    let lowest_of_all = || product.units.iter().map(&price).min();
-    by_itself.map(&price).min().or_else(lowest_of_all).unwrap_or_default()
+/// Like [`price_from`], with other prices than the list prices. Units that the channel does not sell count only if it
+/// sells none.
+pub(crate) fn lowest_price(
+    product: &ProductDefinition,
+    channel: Channel,
+    price: impl Fn(&UnitDefinition) -> i64,
+) -> i64 {
+    let price = |unit: &UnitDefinition| total_with_fees(product, &[(price(unit), 1)], channel);
+    let is_sold = product.is_sold_in(channel);
+    let units = || {
+        product
+            .units
+            .iter()
+            .filter(|unit| !is_sold || unit.rules.channels.allows(channel))
+    };
+    let by_itself = units()
+        .filter(|unit| unit.requires.is_none() && unit.accompanied_by.is_empty() && unit.rules.max_per.is_empty());
+    let lowest_of_all = || units().map(price).min();
+    by_itself.map(price).min().or_else(lowest_of_all).unwrap_or_default()
 }
 
-/// Whether the product is sold for this service day: its slots are planned, and their sale begins before the day is
-/// over.
+/// Whether the product is sold for this service day: its slots are planned, some of their places are released, and
+/// their sale begins before the day is over.
 fn is_sold(
     venue: &VenueDefinition,
     product: &ProductDefinition,
     planned_through: Option<ServiceDay>,
     day: ServiceDay,
+    now: Timestamp,
 ) -> bool {
     let begins = product
         .on_sale
         .and_then(|instant| VenueClock::of(venue)?.service_day(instant));
     venue.takes_place(product, day)
         && planned_through.is_some_and(|last| day <= last)
+        && first_release(venue, product, day).is_none_or(|at| at <= now)
         && begins.is_none_or(|first| first <= day)
 }
 

@@ -20,8 +20,9 @@ use utoipa::ToSchema;
 
 use super::bundle_dates;
 use crate::bookings::max_total::MaxTotal;
-use crate::bookings::{HoldLine, check_channel, fingerprint_line, line_field, must_fit_into_a_booking, parse_lines};
+use crate::bookings::{HoldLine, fingerprint_line, line_field, must_fit_into_a_booking, parse_lines};
 use crate::catalogue::goods::{self, NamedAmount, WantedGood};
+use crate::channels;
 use crate::views::ChannelName;
 
 /// An order to place: either a bundle, or single lines. Both can have goods, and goods need no line.
@@ -162,7 +163,7 @@ fn unit_pointer(unit: &str) -> String {
 /// Checks the request, and finds the museums, slots and units that it names.
 pub(super) async fn read(call: &Call, request: NewOrderRequest) -> Result<WantedOrder, Problem> {
     let channel: Channel = request.channel.into();
-    check_channel(call, channel)?;
+    channels::check(call, channel)?;
     if !request.pax.is_empty() {
         call.needs_for("The persons in `pax`", RULES_V4)?;
         if request.pax.keys().any(|unit| !request.units.contains_key(unit)) {
@@ -202,6 +203,11 @@ pub(super) async fn read(call: &Call, request: NewOrderRequest) -> Result<Wanted
     }
     if let Some(home) = legs.first_mut() {
         home.places.extras = goods::extras(call, &home.venue, request.goods, lines > 0).await?;
+    }
+    if !channels::is_permitted(call, channel) {
+        let venues: Vec<&VenueInfo> = legs.iter().map(|leg| &leg.venue).collect();
+        let counted = channels::of_unproven_kiosk(call, venues).await?;
+        legs.iter_mut().for_each(|leg| leg.places.hold.channel = counted);
     }
     let currency = currency_of(call, &legs).await?;
     let max_total = match request.max_total {

@@ -68,8 +68,13 @@ impl LogBuilder {
     /// Begins the log with the import of the venue and its three slots, which start half an hour apart. Visitors stay
     /// for an hour, so the visits of neighbouring slots overlap.
     pub(super) fn new(building: u32, guides: Option<u32>) -> Self {
+        Self::of(definition(building, guides), Vec::new())
+    }
+
+    /// Like [`LogBuilder::new`], with a changed [`definition`] and the instants of its release.
+    pub(super) fn of(venue: VenueDefinition, release: Vec<Timestamp>) -> Self {
         let mut log = LogBuilder::default();
-        let import = Operation::ImportVenue(Box::new(definition(building, guides)));
+        let import = Operation::ImportVenue(Box::new(venue));
         log.append(
             0,
             import,
@@ -91,6 +96,7 @@ impl LogBuilder {
             revision: 1,
             product: "tour".to_owned(),
             day: ServiceDay(20833),
+            release,
             slots,
         };
         log.append(

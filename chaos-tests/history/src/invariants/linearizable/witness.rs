@@ -143,7 +143,7 @@ impl State {
         match (&step.command.operation, &step.reply.outcome) {
             (Operation::Hold(request) | Operation::HoldWith(request, _), Outcome::Refused(refusal)) => {
                 let fits = self.pools.fits(step.command.venue, &request.lines);
-                if refusal.code == RefusalCode::SoldOut && fits == Some(true) {
+                if refusal.code == RefusalCode::SoldOut && fits == Some(true) && !self.pools.is_refused_by_limit(step) {
                     wrong.push("a hold was refused as sold out although every pool has room".to_owned());
                 }
             }
@@ -170,7 +170,7 @@ impl State {
                 | Operation::Release { booking }
                 | Operation::Cancel { booking, .. }
                 | Operation::Rebook { booking, .. },
-                outcome,
+                _,
             ) => {
                 let expected = self.expected(&step.command, *booking, step.now);
                 if !expected.allows(refused) {
@@ -179,7 +179,7 @@ impl State {
                     wrong.push(format!("{kind} of {booking} was {found}; expected: {expected}"));
                 }
                 if let Operation::Rebook { lines, .. } = &step.command.operation {
-                    wrong.extend(self.check_rebooking(*booking, lines, outcome));
+                    wrong.extend(self.check_rebooking(*booking, lines, step));
                 }
                 if let (Some(view), Some(known)) = (step.booking_after(), self.bookings.get_mut(booking)) {
                     known.extensions += u8::from(matches!(step.command.operation, Operation::Extend { .. }));
@@ -217,10 +217,11 @@ impl State {
     }
 
     /// Checks the reply to a rebooking: whether there was room, and whether the new lines are the requested ones.
-    fn check_rebooking(&mut self, booking: BookingId, lines: &[LineRequest], outcome: &Outcome) -> Option<String> {
-        match outcome {
+    fn check_rebooking(&mut self, booking: BookingId, lines: &[LineRequest], step: &Step) -> Option<String> {
+        match &step.reply.outcome {
             Outcome::Refused(refusal) if refusal.code == RefusalCode::SoldOut => {
-                let fits = self.pools.fits_instead(booking, lines) == Some(true);
+                let fits =
+                    self.pools.fits_instead(booking, lines) == Some(true) && !self.pools.is_refused_by_limit(step);
                 fits.then(|| "a rebooking was refused as sold out although every pool has room".to_owned())
             }
             Outcome::Rebooked { booking: view, .. } => {
@@ -310,6 +311,8 @@ const OTHER_HOLD_REFUSALS: &[RefusalCode] = &[
     RefusalCode::SoldOut,
     RefusalCode::SlotInPast,
     RefusalCode::NotOnSale,
+    RefusalCode::WrongChannel,
+    RefusalCode::NoticeTooShort,
     RefusalCode::SlotClosed,
     RefusalCode::UnknownSlot,
     RefusalCode::UnknownProduct,

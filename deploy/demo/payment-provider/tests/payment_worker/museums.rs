@@ -52,6 +52,7 @@ pub(crate) fn founding(venue: VenueNo) -> [Operation; 2] {
         revision: revision(&definition),
         product: slot.product,
         day: VISIT,
+        release: Vec::new(),
         slots: vec![SlotSpec {
             start: slot.start,
             end,

@@ -8,6 +8,7 @@ use rotunda_booking::vouchers::GiftCardCode;
 use super::Booking;
 use crate::catalogue::Catalogue;
 use crate::fees::FeeBasis;
+use crate::limits::stock::Pool;
 use crate::passes::SoldPass;
 use crate::terms::BookedTerms;
 
@@ -31,6 +32,9 @@ pub(crate) struct Good {
     pub(crate) good: u16,
     /// Number of [`goods::ledger_name`] in the same list.
     pub(crate) group: u16,
+    /// The stock from which it was taken, if the good had one.
+    #[wire(added = 112)]
+    pub(crate) pool: Option<Pool>,
     /// Display name.
     pub(crate) name: String,
     pub(crate) kind: GoodKind,

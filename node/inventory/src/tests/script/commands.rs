@@ -240,6 +240,7 @@ impl World {
             revision: revision ^ u64::from(stale),
             product: words[0].to_owned(),
             day: words[1].parse().unwrap(),
+            release: Vec::new(),
             slots,
         }
     }

@@ -163,6 +163,7 @@ pub(super) fn plan(revision: u64, product: u8, variant: u8) -> SlotPlan {
         revision,
         product,
         day: DAY,
+        release: Vec::new(),
         slots,
     }
 }

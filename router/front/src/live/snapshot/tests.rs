@@ -14,6 +14,7 @@ const TUESDAY: ServiceDay = ServiceDay(20_001);
 fn slot(day: ServiceDay, hour: i64, vacancies: u32) -> SlotView {
     let start = Timestamp((i64::from(day.0) * 24 + hour) * 3_600_000);
     SlotView {
+        limits: None,
         slot: SlotRef {
             product: "general".to_owned(),
             start,
@@ -87,6 +88,7 @@ fn partial(days: &[ServiceDay], slots: Vec<SlotView>) -> ChangeSet {
 fn both_days() -> Range {
     Range {
         at_counter: false,
+        channel: Channel::Web,
         product: None,
         from: MONDAY,
         to: TUESDAY,
@@ -96,6 +98,7 @@ fn both_days() -> Range {
 fn on(day: ServiceDay) -> Range {
     Range {
         at_counter: false,
+        channel: Channel::Web,
         product: Some(0),
         from: day,
         to: day,

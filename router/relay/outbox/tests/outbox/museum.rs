@@ -48,6 +48,7 @@ pub(crate) fn founding(slug: &str) -> [Operation; 2] {
         revision: revision(&definition),
         product,
         day: VISIT,
+        release: Vec::new(),
         slots,
     };
     [Operation::ImportVenue(Box::new(definition)), Operation::SetSlots(plan)]

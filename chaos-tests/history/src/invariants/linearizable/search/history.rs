@@ -222,11 +222,11 @@ fn plans(evidence: &Evidence<'_>) -> (Plans, BTreeMap<VenueNo, VenueDefinition>)
     (plans, definitions)
 }
 
-/// True if neither the guides nor the building can run out before the slot's places do.
+/// True if no guides, building, stock, or places of a channel or batch can run out before the slot's places do.
 fn is_only_limit(venue: VenueNo, definition: &VenueDefinition, plans: &Plans, name: &SlotRef, slot: &Planned) -> bool {
-    let guided = |product: &str| {
+    let is_limited = |product: &str| {
         let mut products = definition.products.iter().filter(|known| known.slug == product);
-        products.any(|product| product.guides.is_some())
+        products.any(|product| product.guides.is_some() || product.offer.limits_slots())
     };
     let venues = plans
         .iter()
@@ -235,7 +235,8 @@ fn is_only_limit(venue: VenueNo, definition: &VenueDefinition, plans: &Plans, na
     let overlapping =
         venues.filter(|(start, other)| **start < slot.occupies_until && other.occupies_until > name.start);
     let persons: u64 = overlapping.map(|(_, other)| u64::from(other.capacity)).sum();
-    !guided(&name.product) && persons <= u64::from(definition.building_capacity)
+    let has_stock = definition.goods.iter().any(|good| good.stock.is_some());
+    !has_stock && !is_limited(&name.product) && persons <= u64::from(definition.building_capacity)
 }
 
 fn takes_places(op: &Op) -> bool {
