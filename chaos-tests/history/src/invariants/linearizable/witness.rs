@@ -8,7 +8,7 @@
 
 mod booking;
 
-use rotunda_booking::command::{Command, LineRequest, Operation};
+use rotunda_booking::command::{LineRequest, Operation, Rules};
 use rotunda_booking::ids::{BookingId, CommandKey, VenueNo};
 use rotunda_booking::outcome::{BookingStatus, LineView, Outcome, RefusalCode};
 use rotunda_booking::time::Timestamp;
@@ -172,7 +172,7 @@ impl State {
                 | Operation::Rebook { booking, .. },
                 _,
             ) => {
-                let expected = self.expected(&step.command, *booking, step.now);
+                let expected = self.expected(step, *booking);
                 if !expected.allows(refused) {
                     let found = refused.map_or("done", RefusalCode::as_str);
                     let kind = OpKind::of_operation(&step.command.operation);
@@ -241,11 +241,17 @@ impl State {
     }
 
     /// The reply that the simple rules expect for a command about a booking.
-    fn expected(&self, command: &Command, id: BookingId, now: Timestamp) -> Expected {
+    fn expected(&self, step: &Step, id: BookingId) -> Expected {
+        let (command, now) = (&step.command, step.now);
         let operation = &command.operation;
         let is_staff = command.actor.as_ref().is_some_and(|actor| actor.role.is_staff());
         let Some(booking) = self.bookings.get(&id) else {
             return Expected::Refused(RefusalCode::UnknownBooking);
+        };
+        // From version 4 of the rules on, the scans of cancelled lines do not count.
+        let concerned = |lines: &[u16]| match lines {
+            [] if step.rules >= Rules::V4 => booking.totals.keys().copied().collect(),
+            _ => lines.to_vec(),
         };
         match (booking.status, operation) {
             (BookingStatus::Held, Operation::Cancel { .. } | Operation::Rebook { .. }) => {
@@ -278,10 +284,12 @@ impl State {
             (BookingStatus::Confirmed, Operation::Rebook { .. }) if booking.has_begun(&[], now) => {
                 Expected::Refused(RefusalCode::SlotInPast)
             }
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if self.gates.is_used(id, lines) => {
+            (BookingStatus::Confirmed, Operation::Cancel { lines, .. })
+                if self.gates.is_used(id, &concerned(lines)) =>
+            {
                 Expected::Refused(RefusalCode::AlreadyAdmitted)
             }
-            (BookingStatus::Confirmed, Operation::Rebook { .. }) if self.gates.is_admitted(id, &[]) => {
+            (BookingStatus::Confirmed, Operation::Rebook { .. }) if self.gates.is_admitted(id, &concerned(&[])) => {
                 Expected::Refused(RefusalCode::AlreadyAdmitted)
             }
             (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if booking.has_goods_alone(lines) => {
