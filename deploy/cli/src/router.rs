@@ -439,12 +439,12 @@ mod tests {
     #[test]
     fn a_single_invalid_field_is_shown_once() {
         let body = br#"{"code":"invalid_body","detail":"In `/venues/0`: unknown field `nmae`.",
-            "errors":[{"pointer":"/venues/0","detail":"unknown field `nmae`"}]}"#;
+            "errors":[{"pointer":"/venues/0","detail":"unknown field `nmae`","line":7}]}"#;
         let router = RouterClient::new("http://127.0.0.1:1/", None, None).unwrap();
         let failure = problem_error(StatusCode::UNPROCESSABLE_ENTITY, body).into_failure(&router, "import");
         let text = format!("{failure:?}");
         assert_eq!(text.matches("unknown field").count(), 1, "{text}");
-        assert!(text.contains("/venues/0: unknown field `nmae`"), "{text}");
+        assert!(text.contains("line 7, /venues/0: unknown field `nmae`"), "{text}");
     }
 
     #[test]

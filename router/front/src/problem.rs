@@ -37,6 +37,9 @@ pub struct Issue {
     /// For `sold_out`: places left. For `quantity_out_of_range`: the minimum or maximum.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left: Option<u32>,
+    /// For a catalogue file: the number of the line, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<u64>,
 }
 
 impl Issue {
@@ -47,6 +50,7 @@ impl Issue {
             pointer: pointer.into(),
             detail: detail.into(),
             left: None,
+            line: None,
         }
     }
 }
@@ -126,6 +130,7 @@ impl Problem {
                 pointer: pointer(line.line),
                 detail: line.detail,
                 left: line.left,
+                line: None,
             })
             .collect();
         let problem = Self::new(Code::from_refusal(refusal.code), refusal.detail).issues(errors);
@@ -142,6 +147,12 @@ impl Problem {
     pub fn issues(mut self, errors: Vec<Issue>) -> Self {
         self.0.errors = errors;
         self
+    }
+
+    /// The individual errors.
+    #[must_use]
+    pub fn errors(&self) -> &[Issue] {
+        &self.0.errors
     }
 
     /// Adds an individual error.

@@ -39,6 +39,8 @@ pub(crate) struct InvalidField {
     /// JSON pointer to the field.
     pub(crate) pointer: String,
     pub(crate) detail: String,
+    /// The line in the file that was sent.
+    pub(crate) line: Option<u64>,
 }
 
 pub(super) fn request_error(error: reqwest::Error) -> RouterError {
@@ -130,7 +132,12 @@ impl Problem {
             failure = failure.detail(self.detail);
         }
         for field in self.errors {
-            failure = failure.detail(format!("{}: {}", field.pointer, field.detail));
+            let place = match (field.line, field.pointer.as_str()) {
+                (None, pointer) => pointer.to_owned(),
+                (Some(line), "") => format!("line {line}"),
+                (Some(line), pointer) => format!("line {line}, {pointer}"),
+            };
+            failure = failure.detail(format!("{place}: {}", field.detail));
         }
         match self.status {
             404 if self.code == "unknown_node" => failure.next("rotunda status"),

@@ -2,7 +2,10 @@
 //! Then the venues are imported one by one. Each import is idempotent by content, so an interrupted one is simply sent
 //! again.
 
+mod file;
+mod lines;
 mod older_cluster;
+mod shape;
 mod yaml;
 
 use std::collections::BTreeSet;
@@ -12,7 +15,7 @@ use axum::response::Response;
 use futures::{FutureExt, StreamExt, stream};
 use http::header::RETRY_AFTER;
 use http::{HeaderValue, StatusCode};
-use rotunda_booking::catalogue::{self, Checkout, NetworkDefinition, NetworkDescription, Storefront, VenueDefinition};
+use rotunda_booking::catalogue::{Checkout, NetworkDefinition, NetworkDescription, Storefront, VenueDefinition};
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::outcome::{Outcome, Refusal};
@@ -24,7 +27,7 @@ use rotunda_protocol::version::ORDERS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{across_venues, check, regions, texts, warnings};
+use super::{across_venues, check, regions, warnings};
 use crate::calendar::visits::{self, AffectedSlot};
 use crate::ticket_keys;
 
@@ -86,7 +89,7 @@ pub(crate) struct ImportedVenue {
 /// Import the catalogue of a network.
 ///
 /// The body is the catalogue file, as `application/yaml` or `application/json`, at most 8 MiB. If it has errors,
-/// nothing is changed, and the response lists all errors with their locations. Importing the same file twice changes
+/// nothing is changed, and the response lists all errors with their lines. Importing the same file twice changes
 /// nothing. A network can have several files: a venue that is not in the file stays as it is, and the response lists
 /// it; so does a bundle with such a venue. Series of invoices and ids of bundles must also differ from those of stored
 /// venues. A venue belongs permanently to the network that it was first imported with. A venue without a key for
@@ -103,7 +106,7 @@ pub(crate) struct ImportedVenue {
 pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem> {
     let media_type = body::media_type(&call.headers);
     // Parsing and checking a large file takes a second. On a blocking thread it does not delay other requests.
-    let reading = tokio::task::spawn_blocking(move || read_catalogue(&media_type, &bytes));
+    let reading = tokio::task::spawn_blocking(move || file::read(&media_type, &bytes));
     let (network, regions) = reading.await.map_err(|error| {
         tracing::error!(%error, "parsing a catalogue failed");
         Problem::new(Code::Internal, "The router failed to parse the catalogue.")
@@ -174,41 +177,6 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
         response.headers_mut().insert(ROTUNDA_COMMIT, commits);
     }
     Ok(response)
-}
-
-/// Parses and validates the whole file. Also returns the region of each venue.
-fn read_catalogue(media_type: &str, bytes: &[u8]) -> Result<(NetworkDefinition, Vec<Option<String>>), Problem> {
-    let mut description = match media_type {
-        json if body::is_json(json) => body::parse::<NetworkDescription>(bytes)?,
-        "application/yaml" | "application/x-yaml" | "text/yaml" | "text/x-yaml" => yaml::parse(bytes)?,
-        // The media types that curl and others send by default. JSON begins with a brace; anything else is YAML.
-        "" | "text/plain" | "application/octet-stream" | "application/x-www-form-urlencoded" => {
-            if bytes.trim_ascii_start().starts_with(b"{") {
-                body::parse(bytes)?
-            } else {
-                yaml::parse(bytes)?
-            }
-        }
-        other => {
-            return Err(Problem::new(
-                Code::UnsupportedMediaType,
-                format!("Send `Content-Type: application/yaml` or `application/json`, not `{other}`."),
-            )
-            .issue("Content-Type:", "must be application/yaml or application/json"));
-        }
-    };
-    let (regions, mut issues) = regions::read(&description, bytes);
-    texts::normalize(&mut description);
-    let problems = match catalogue::validate(&description) {
-        Ok(network) if issues.is_empty() => return Ok((network, regions)),
-        Ok(_) => Vec::new(),
-        Err(problems) => problems,
-    };
-    let found = problems.into_iter();
-    issues.extend(found.map(|problem| Issue::new(problem.pointer, problem.detail)));
-    let plural = if issues.len() == 1 { "problem" } else { "problems" };
-    let detail = format!("{} {plural}; nothing was changed.", issues.len());
-    Err(Problem::new(Code::InvalidCatalogue, detail).issues(issues))
 }
 
 /// Refuses the import if a venue belongs to another network. In that case the cluster has not assigned any venue of the

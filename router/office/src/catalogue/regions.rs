@@ -15,17 +15,14 @@ use super::import::listed;
 /// The ids of a file's venues, in its order, each with its region.
 pub(super) type VenueRegions = [(String, Option<String>)];
 
-/// Returns the region of each venue, in the order of the file, and the errors in the names. `text` is the file.
-pub(super) fn read(file: &NetworkDescription, text: &[u8]) -> (Vec<Option<String>>, Vec<Issue>) {
+/// Returns the region of each venue, in the order of the file, and the errors in the names.
+pub(super) fn read(file: &NetworkDescription) -> (Vec<Option<String>>, Vec<Issue>) {
     let mut issues = Vec::new();
     let mut check = |written: &str, pointer: String| {
         // An empty name means none, also where the network has a region.
         let name = (!written.is_empty()).then(|| region::normalize(written))?;
-        let issue = |error| match line_of(written, text) {
-            Some(line) => Issue::new(pointer, format!("{error} (line {line})")),
-            None => Issue::new(pointer, format!("{error}")),
-        };
-        name.map_err(|error| issues.push(issue(error))).ok()
+        name.map_err(|error| issues.push(Issue::new(pointer, error.to_string())))
+            .ok()
     };
     let network = file.network.region.as_deref();
     let default = network.and_then(|written| check(written, "/network/region".to_owned()));
@@ -34,16 +31,6 @@ pub(super) fn read(file: &NetworkDescription, text: &[u8]) -> (Vec<Option<String
         None => default.clone(),
     });
     (regions.collect(), issues)
-}
-
-/// The number of the line that gives this region, if there is exactly one.
-fn line_of(region: &str, text: &[u8]) -> Option<usize> {
-    let gives = |line: &str| line.split_once("region").is_some_and(|(_, rest)| rest.contains(region));
-    let mut lines = (1..)
-        .zip(str::from_utf8(text).ok()?.lines())
-        .filter(|(_, line)| gives(line));
-    let (number, _) = lines.next()?;
-    lines.next().is_none().then_some(number)
 }
 
 /// Refuses regions in a cluster that cannot store them. Without its region, a new venue would permanently get a shard

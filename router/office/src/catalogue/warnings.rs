@@ -45,12 +45,23 @@ fn unpayable_prices(venue: &VenueDefinition, step: i64) -> Vec<String> {
         }
     };
     for product in &venue.products {
+        let terms = product.terms_at(venue);
+        let of_terms = terms.refund.iter().chain(&terms.change).flatten().map(|step| step.fee);
+        let fees: Vec<_> = product
+            .fees
+            .iter()
+            .map(|fee| fee.amount)
+            .chain(of_terms)
+            .map(Some)
+            .collect();
+        check(&fees, format_args!("fees of `{}`", product.slug));
         for unit in &product.units {
             let limits = product.pricing.limits_of(&unit.slug);
             let (min, max) = limits.map_or((None, None), |limits| (limits.min_price, limits.max_price));
             let set = product.pricing.rules.iter().map(|rule| rule.price_of(&unit.slug));
             check(
-                &set.chain([Some(unit.price), min, max]).collect::<Vec<_>>(),
+                &set.chain([Some(unit.price), min, max, unit.rules.suggested_price])
+                    .collect::<Vec<_>>(),
                 format_args!("unit `{}` of `{}`", unit.slug, product.slug),
             );
         }
