@@ -3,6 +3,8 @@
 mod apply;
 mod read;
 mod rows;
+#[cfg(test)]
+mod script;
 mod visitors;
 
 pub(crate) use self::apply::{about_answers, apply, must_be_answered, must_need_no_further_answers};

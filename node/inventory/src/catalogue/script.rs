@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use rotunda_booking::catalogue::{
-    BundleDefinition, BundleUnitDefinition, Checkout, Offer, Opening, PriceLimits, PriceRule, Pricing,
+    BundleDefinition, BundleUnitDefinition, Checkout, Form, Names, Offer, Opening, PriceLimits, PriceRule, Pricing,
     ProductDefinition, ProductKind, UnitDefinition, VenueDefinition,
 };
 use rotunda_booking::command::Channel;
@@ -173,6 +173,10 @@ fn product(words: &[&str]) -> ProductDefinition {
         guides: count(words, "guides"),
         re_entry: words.contains(&"re-entry"),
         early_entry_minutes: 15,
+        form: Form {
+            names: words.contains(&"names").then_some(Names::Buyer),
+            questions: Vec::new(),
+        },
         offer: Offer {
             channels: Channel::ALL
                 .iter()

@@ -110,6 +110,7 @@ impl World {
                     _ => Operation::CloseDrawer { drawer, counted: cash },
                 }
             }
+            "answer" => Operation::Answers(Box::new(self.answers_command(words))),
             "update-owed" | "settle-owed" => Operation::Owed(self.owed_command(words)),
             "release" => Operation::Release {
                 booking: self.booking(words[0]),
