@@ -275,7 +275,7 @@ impl Story {
         }
         let payment = (is_due && self.is_staff).then(|| json!({ "payment": { "method": "card" } }));
         self.order = self.send("POST", &path("confirm"), payment.into()).await?;
-        assert_eq!(self.order["status"], "confirmed", "{}", self.order);
+        assert_eq!(self.order["status"], "done", "{}", self.order);
         Ok(self.order["total"]["amount"].to_string())
     }
 
