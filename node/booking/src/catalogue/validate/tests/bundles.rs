@@ -30,8 +30,8 @@ fn a_bundle_refers_to_existing_products_and_units() {
 }
 
 #[test]
-fn a_bundle_joins_different_venues() {
-    finds("/bundles/0/legs", "at least two venues", |network| {
+fn a_bundle_joins_different_products() {
+    finds("/bundles/0/legs", "at least two products", |network| {
         network.bundles[0].legs.pop();
         network.bundles[0].units[0].legs.remove(0);
     });
