@@ -286,7 +286,7 @@ pub const SEEDED: &[Seeded] = &[
         mutant: Mutant::FamilyCountsAsOne,
         breaks: "a ticket for a family of four takes one place",
         source: "counting units instead of persons",
-        place: "node/inventory/src/bookings/hold.rs",
+        place: "node/inventory/src/bookings/hold/checks.rs",
         faults: RETRIES,
         minutes: 1,
     },
