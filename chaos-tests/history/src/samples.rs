@@ -139,6 +139,7 @@ pub fn pass(entries: PassEntries, venues: &[String]) -> GoodDefinition {
         valid_from: PassStart::FirstScan,
         entries,
         id_required: false,
+        pax: 1,
     };
     GoodDefinition {
         pass: Some(terms),

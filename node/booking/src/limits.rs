@@ -38,7 +38,7 @@ impl SlotLimits {
         } else {
             self.released_basis_points.min(WHOLE)
         };
-        if released == 0 {
+        if released == 0 || offer.is_private && used > 0 {
             return 0;
         }
         let free = capacity.saturating_sub(used);
@@ -63,7 +63,7 @@ impl Offer {
     #[inline]
     #[must_use]
     pub fn limits_slots(&self) -> bool {
-        self.binds_visitors() || !self.keep.is_empty()
+        self.binds_visitors() || !self.keep.is_empty() || self.is_private
     }
 
     /// Whether it has a limit from which the staff's channels are exempt.

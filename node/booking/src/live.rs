@@ -43,16 +43,19 @@ pub struct ChangeSet {
 /// Whether the slot has begun, so that only the counter may still sell it. Mirrors a check of `hold`.
 #[must_use]
 pub fn has_begun(product: &ProductDefinition, slot: &SlotView, now: Timestamp) -> bool {
-    product.kind != ProductKind::Day && now >= slot.slot.start
+    product.kind != ProductKind::Day && now >= bookable_until(product, slot)
 }
 
 /// The instant from which every channel except the counter is refused the slot: its start, or for a day pass the end of
-/// admission. A notice ends it earlier for visitors. Mirrors a check of `hold`.
+/// admission. It is never after the gates close. A notice ends it earlier for visitors. Mirrors a check of `hold`.
 #[must_use]
 pub fn bookable_until(product: &ProductDefinition, slot: &SlotView) -> Timestamp {
     match product.kind {
         ProductKind::Day => slot.end,
-        ProductKind::Timed | ProductKind::Guided | ProductKind::Group => slot.slot.start,
+        ProductKind::Timed | ProductKind::Guided | ProductKind::Group => product
+            .schedule
+            .entry_closes(slot.slot.start)
+            .unwrap_or(slot.slot.start),
     }
 }
 

@@ -44,6 +44,14 @@ impl Language {
         }
     }
 
+    /// Says that the gates close this many minutes before the start of a slot.
+    pub fn entry_closes(&self, minutes: u32) -> String {
+        match minutes {
+            0 => t!(self, "no-latecomers").into_owned(),
+            _ => t!(self, "entry-closes", minutes = minutes).into_owned(),
+        }
+    }
+
     /// `Palaces: 11:15`, or without a time `Grounds: all day`.
     pub fn door(&self, name: &str, time: Option<Time>) -> String {
         let when = time.map_or_else(|| t!(self, "all-day").into_owned(), |time| self.time(time));

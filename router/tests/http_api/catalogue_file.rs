@@ -141,8 +141,13 @@ async fn wrong_rules_are_refused_with_a_remedy() {
         (in_product, "names: all", "buyer, each"),
         (
             in_product,
+            "entry_closes_minutes_before: 15",
+            "raise early_entry_minutes",
+        ),
+        (
+            in_product,
             "questions: [{ id: x, label: X, kind: choice }]",
-            "two options",
+            "one option",
         ),
         (in_product, "doors: [{ id: x, valid: week }]", "slot, day"),
         (in_product, "kind: day", "there twice"),

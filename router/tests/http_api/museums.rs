@@ -32,7 +32,8 @@ macro_rules! museums {
     };
 }
 
-museums!(grand_palace royal_gallery river_galleries red_fortress park_avenue cartoon_house canal_house airfield small_museums city_pass);
+museums!(grand_palace royal_gallery river_galleries red_fortress park_avenue cartoon_house canal_house airfield small_museums city_pass
+    discovery_dome farmstead_hill prison_isle swan_crag salt_deep);
 
 /// Imports the export of a network.
 pub(crate) async fn assert_export_changes_nothing(router: &TestRouter, network: &str) {

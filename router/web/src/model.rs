@@ -156,6 +156,8 @@ pub(crate) struct Product {
     /// The places that only one channel sells.
     pub(crate) keep: BTreeMap<String, u32>,
     pub(crate) min_notice_hours: Option<u32>,
+    pub(crate) entry_closes_minutes_before: Option<u32>,
+    pub(crate) private: bool,
     /// Pages only ask whether there are batches. Days have the resulting times.
     pub(crate) release: Vec<serde::de::IgnoredAny>,
     price_rules: Vec<PriceRule>,
@@ -246,6 +248,7 @@ pub(crate) struct Good {
     pub(crate) valid_from: String,
     pub(crate) entries: String,
     pub(crate) id_required: bool,
+    pub(crate) pax: u32,
 }
 
 impl Good {

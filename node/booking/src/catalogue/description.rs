@@ -282,6 +282,8 @@ pub struct GoodDescription {
     pub valid_from: Option<String>,
     /// For a pass: `once_per_venue` or `once_per_day`. Default: `once_per_venue`.
     pub entries: Option<String>,
+    /// For a pass: the number of people whom one scan admits together. Default: 1.
+    pub pax: Option<i64>,
     /// For a pass: whether staff check a proof. Default: `false`.
     pub id_required: Option<bool>,
 }

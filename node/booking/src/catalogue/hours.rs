@@ -3,7 +3,7 @@
 
 use super::{Dates, ProductDefinition, VenueDefinition};
 use crate::codec::wire::Wire;
-use crate::time::ServiceDay;
+use crate::time::{ServiceDay, Timestamp};
 
 /// Opening hours on some days.
 #[derive(Clone, Debug, PartialEq, Eq, Wire)]
@@ -60,6 +60,8 @@ pub struct Schedule {
     pub starts: Vec<Starts>,
     /// Gates admit visitors this many minutes after the end of their slot.
     pub late_entry_minutes: u32,
+    /// Gates and sales close this many minutes before the start of a slot, instead of at its end.
+    pub entry_closes_minutes_before: Option<u32>,
     /// Days on which it does not take place, whatever the other fields say.
     pub closed: Dates,
 }
@@ -130,6 +132,13 @@ impl VenueDefinition {
 }
 
 impl Schedule {
+    /// When gates and sales close for a slot with this start; `None` if gates admit until its end.
+    #[inline]
+    #[must_use]
+    pub fn entry_closes(&self, start: Timestamp) -> Option<Timestamp> {
+        Some(start.plus_minutes(-i64::from(self.entry_closes_minutes_before?)))
+    }
+
     fn allows(&self, day: ServiceDay) -> bool {
         self.dates.allows(day) && !self.closed.contains(day)
     }

@@ -42,6 +42,11 @@ pub struct Offer {
     pub min_notice_hours: u32,
     /// When a day's places go on sale. The shares add up to the whole, or one batch has the rest.
     pub release: Vec<Release>,
+    /// Whether a booking has its slot to itself.
+    pub is_private: bool,
+    /// `book_ahead_days` as it was written, if the release needed more. An export has this value, so that it counts
+    /// again when the release is removed.
+    pub written_book_ahead_days: Option<u32>,
 }
 
 /// One batch of a day's places.

@@ -40,4 +40,6 @@ pub struct PassDefinition {
     pub entries: PassEntries,
     /// Whether staff check a proof. Shown at the gate, not checked by the rules.
     pub id_required: bool,
+    /// The number of persons whom one scan admits together.
+    pub pax: u32,
 }

@@ -59,6 +59,8 @@ pub struct PassFacts {
     pub good: String,
     /// Ids of the products at whose gates the pass admits; empty for all.
     pub products: Vec<String>,
+    /// The number of persons whom a scan admits.
+    pub pax: u32,
     /// Log time of the sale.
     pub sold_at: Timestamp,
     /// Its days, by the entries at other venues. The gate's venue knows its own entries better.

@@ -90,6 +90,7 @@ impl PassRecord {
         self.terms.venues.iter().any(|named| named == id).then(|| PassFacts {
             good: self.good.clone(),
             products: self.terms.products.clone(),
+            pax: self.terms.pax,
             sold_at: self.sold_at,
             validity: Validity {
                 first_entry: elsewhere.filter_map(|entry| entry.day).min(),

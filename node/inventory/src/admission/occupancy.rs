@@ -14,12 +14,13 @@ use crate::rows::RowsError;
 /// building would be full by noon and stay so.
 const EARLIER_HOURS: i64 = 1;
 
-/// Whether the building has room for one more person; returns `if_full` if it has none.
+/// Whether the building has room for this many more persons; returns `if_full` if it has none.
 pub(crate) fn check(
     transaction: &mut Transaction<'_>,
     venue: VenueNo,
     catalogue: &Catalogue,
     day: ServiceDay,
+    persons: u32,
     if_full: Occupancy,
 ) -> Result<Occupancy, RowsError> {
     let definition = &catalogue.definition;
@@ -33,9 +34,11 @@ pub(crate) fn check(
         .iter()
         .map(|footfall| i64::from(footfall.entered) - i64::from(footfall.left))
         .sum();
-    Ok(if inside < i64::from(definition.building_capacity) {
-        Occupancy::Free
-    } else {
-        if_full
-    })
+    Ok(
+        if inside + i64::from(persons) <= i64::from(definition.building_capacity) {
+            Occupancy::Free
+        } else {
+            if_full
+        },
+    )
 }

@@ -97,10 +97,10 @@ impl Ticket {
         history.passages = self.passages(&judgement, &history.scans);
         let after = history.passages.clone();
         for passage in before {
-            passage.count(transaction, self.no.venue, self.product, u32::checked_sub)?;
+            passage.count(transaction, self.no.venue, self.product, -1)?;
         }
         for passage in after {
-            passage.count(transaction, self.no.venue, self.product, u32::checked_add)?;
+            passage.count(transaction, self.no.venue, self.product, 1)?;
         }
         Ok(())
     }
@@ -153,7 +153,7 @@ impl Ticket {
         if self.judge(transaction)?.0.inside {
             return Ok(Occupancy::Free); // The visitor is counted already.
         }
-        occupancy::check(transaction, self.no.venue, catalogue, self.day, if_full)
+        occupancy::check(transaction, self.no.venue, catalogue, self.day, 1, if_full)
     }
 
     pub(super) fn view(&self, scans: &[RecordedScan], judged: JudgedScan) -> AdmissionView {
@@ -162,13 +162,13 @@ impl Ticket {
 }
 
 impl Passage {
-    /// Adds the passage to the footfall of its hour, or removes it: `change` adds to a count or subtracts from it.
+    /// Adds the passage to the footfall of its hour. A negative number of persons removes it.
     pub(crate) fn count(
         &self,
         transaction: &mut Transaction<'_>,
         venue: VenueNo,
         product: u16,
-        change: fn(u32, u32) -> Option<u32>,
+        persons: i32,
     ) -> Result<(), RowsError> {
         let hour = FootfallId {
             venue,
@@ -189,7 +189,7 @@ impl Passage {
             (&mut footfall.visitors, self.new),
         ];
         for (count, _) in counts.into_iter().filter(|(_, is_affected)| *is_affected) {
-            *count = change(*count, 1).ok_or_else(|| {
+            *count = count.checked_add_signed(persons).ok_or_else(|| {
                 let key = Key::footfall(hour.venue, hour.day, hour.hour);
                 damaged(&key, "the counts of entries and exits do not add up".to_owned())
             })?;

@@ -24,10 +24,11 @@ pub(crate) fn ticket_terms(catalogue: &Catalogue, line: &Line, slot: Option<&Slo
     let product = catalogue.product_of(line.product);
     let early = product.map_or(0, |product| product.early_entry_minutes);
     let late = product.map_or(0, |product| product.schedule.late_entry_minutes);
+    let closes = product.and_then(|product| product.schedule.entry_closes(line.start));
     let re_entry = product.is_some_and(|product| product.re_entry);
     TicketTerms {
         from: Timestamp(line.start.0.saturating_sub(i64::from(early) * MINUTE)),
-        until: slot.map_or(line.start, |slot| slot.end).plus_minutes(late.into()),
+        until: closes.unwrap_or(slot.map_or(line.start, |slot| slot.end).plus_minutes(late.into())),
         re_entry,
         exits_unscanned: re_entry && catalogue.definition.exits_scanned == Some(false),
         void,

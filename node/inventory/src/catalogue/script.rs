@@ -185,7 +185,7 @@ fn product(words: &[&str]) -> ProductDefinition {
                 .collect(),
             keep: Vec::from_iter(count(words, "keep").map(|places| (Channel::Counter, places))),
             min_notice_hours: count(words, "notice").unwrap_or(0),
-            release: Vec::new(),
+            ..Offer::default()
         },
         pricing: Pricing {
             tax_basis_points: count(words, "tax"),

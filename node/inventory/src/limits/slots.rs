@@ -38,7 +38,7 @@ pub(crate) fn of_slot(product: &ProductDefinition, start: Timestamp, slot: &Slot
     let sold_until = notice_ends.unwrap_or(if product.kind == ProductKind::Day {
         slot.end
     } else {
-        start
+        product.schedule.entry_closes(start).unwrap_or(start)
     });
     let time_of = |position: usize, batch: &Release| {
         let shift = slot.release_shifts.get(position).copied().unwrap_or(0);

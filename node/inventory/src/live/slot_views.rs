@@ -61,6 +61,7 @@ impl SlotViews {
                 let view = pools::slot_view(hours, building, product, (*id, *slot), time)?;
                 let changes = [
                     Some(slot.end),
+                    product.schedule.entry_closes(id.start),
                     product.on_sale,
                     pools::cutoff_time(product, *id),
                     product.offer.notice_ends(id.start),

@@ -59,6 +59,7 @@ pub(super) fn scan(
             return too_many_scans(transaction, id, scan, &new);
         }
         visit.good.clone_from(&pass.good);
+        visit.pax = pass.pax;
         visit.add(new);
         *transaction.row_mut::<DeviceScan>(device)? = Some(DeviceScan {
             ticket: admit.ticket,
@@ -148,7 +149,8 @@ fn examine(
         } else {
             Verdict::WrongDay
         }
-    } else if needs_room && occupancy::check(transaction, id.venue, catalogue, day, Occupancy::Full)? == Occupancy::Full
+    } else if needs_room
+        && occupancy::check(transaction, id.venue, catalogue, day, pass.pax, Occupancy::Full)? == Occupancy::Full
     {
         if scan.let_in {
             Verdict::LetIn
@@ -232,10 +234,10 @@ fn store(transaction: &mut Transaction<'_>, id: PassVisitId, visit: &PassVisit) 
         .unwrap_or_default();
     let (before, after) = (stored.judge(), visit.judge());
     for passage in &before.passages {
-        passage.count(transaction, id.venue, FOOTFALL_PRODUCT, u32::checked_sub)?;
+        passage.count(transaction, id.venue, FOOTFALL_PRODUCT, -stored.pax.cast_signed())?;
     }
     for passage in &after.passages {
-        passage.count(transaction, id.venue, FOOTFALL_PRODUCT, u32::checked_add)?;
+        passage.count(transaction, id.venue, FOOTFALL_PRODUCT, visit.pax.cast_signed())?;
     }
     if before.day() != after.day() {
         count(transaction, id, &visit.good, before.day(), -1)?;

@@ -28,6 +28,8 @@ pub(crate) struct PassVisitId {
 pub(crate) struct PassVisit {
     /// Id of the issuer's good.
     pub(super) good: String,
+    /// The number of persons who enter and leave together.
+    pub(super) pax: u32,
     /// Sorted by time, device and scan number.
     pub(super) scans: Vec<VisitScan>,
 }

@@ -106,10 +106,11 @@ pub(crate) fn free_places(
 }
 
 /// Whether `channel` may no longer sell the slot: it has begun, or, for the counter and for day passes, its time for
-/// entry has ended.
+/// entry has ended. No channel sells after the gates have closed.
 pub(crate) fn is_past(product: &ProductDefinition, id: SlotId, slot: &Slot, channel: Channel, now: Timestamp) -> bool {
     let sold_until_end = channel == Channel::Counter || product.kind == ProductKind::Day;
-    now >= if sold_until_end { slot.end } else { id.start }
+    let usual = if sold_until_end { slot.end } else { id.start };
+    now >= product.schedule.entry_closes(id.start).unwrap_or(usual)
 }
 
 /// Whether sales of the product have begun.
@@ -144,7 +145,9 @@ pub(crate) fn slot_view(
         places: 0,
     };
     let capacity = slot.capacity();
-    let closed = slot.is_closed() || now >= slot.end || is_called_off(product, id, &slot, now);
+    let closed = slot.is_closed()
+        || is_past(product, id, &slot, Channel::Counter, now)
+        || is_called_off(product, id, &slot, now);
     let vacancies = if closed {
         0
     } else {

@@ -247,6 +247,9 @@ bundle-within =
 bundle-dates = الزيارة الأولى متاحة فقط في أيام محددة يعرضها التقويم.
 bundle-refused = لا تسمح هذه التذكرة بهذه الأيام. اختر يومًا آخر.
 door-when = { $door }: { $when }
+no-latecomers = لا يُسمح بدخول المتأخرين.
+entry-closes = يُغلق الدخول قبل البدء بـ { $minutes } د.
+private-slot = هذا الموعد خاص بمجموعتك وحدها.
 pass-days =
     { $count ->
         [one] يوم واحد تختاره
@@ -266,6 +269,7 @@ pass-museums = صالح في: { $museums }.
 pass-museums-online = تذكر صفحة حجزك أسماء المتاحف.
 pass-products = فقط لما يلي: { $products }.
 pass-proof = أحضر ما يثبت أحقيتك.
+pass-persons = أقصى عدد للأشخاص الداخلين معًا: { $count }.
 pass-expired = منتهي الصلاحية
 
 ## States of days and times. A cell has room for about seven letters.

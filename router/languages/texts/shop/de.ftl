@@ -172,6 +172,9 @@ bundle-within =
 bundle-dates = Der erste Besuch ist nur an bestimmten Tagen möglich; der Kalender zeigt sie.
 bundle-refused = Dieses Ticket erlaubt diese Tage nicht. Wählen Sie einen anderen Tag.
 door-when = { $door }: { $when }
+no-latecomers = Nach Beginn ist kein Einlass mehr.
+entry-closes = Der Einlass endet { $minutes } Min. vor Beginn.
+private-slot = Ihre Gruppe hat diesen Termin für sich.
 pass-days =
     { $count ->
         [one] Ein Tag Ihrer Wahl
@@ -188,6 +191,7 @@ pass-museums = Gültig in: { $museums }.
 pass-museums-online = Die Seite Ihrer Buchung nennt die Museen.
 pass-products = Nur für: { $products }.
 pass-proof = Bringen Sie einen Nachweis Ihrer Berechtigung mit.
+pass-persons = Gilt für bis zu { $count } Personen gemeinsam.
 pass-expired = abgelaufen
 
 ## States of days and times. A cell has room for about seven letters.

@@ -170,6 +170,9 @@ bundle-within =
 bundle-dates = The first visit is possible only on certain days, which the calendar shows.
 bundle-refused = This ticket does not allow these days. Choose another day.
 door-when = { $door }: { $when }
+no-latecomers = Latecomers are not admitted.
+entry-closes = Entry closes { $minutes } min before the start.
+private-slot = Your group has this time to itself.
 pass-days =
     { $count ->
         [one] One day of your choice
@@ -186,6 +189,7 @@ pass-museums = Valid at: { $museums }.
 pass-museums-online = The page of your booking names the museums.
 pass-products = Only for: { $products }.
 pass-proof = Bring proof that you may use it.
+pass-persons = It admits up to { $count } people together.
 pass-expired = expired
 
 ## States of days and times. A cell has room for about seven letters.

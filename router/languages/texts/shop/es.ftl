@@ -176,6 +176,9 @@ bundle-within =
 bundle-dates = La primera visita solo es posible ciertos días, que muestra el calendario.
 bundle-refused = Esta entrada no permite estos días. Elija otro día.
 door-when = { $door }: { $when }
+no-latecomers = No se permite entrar después del inicio.
+entry-closes = El acceso cierra { $minutes } min antes del inicio.
+private-slot = Este horario es exclusivo para el grupo.
 pass-days =
     { $count ->
         [one] Un día a su elección
@@ -192,6 +195,7 @@ pass-museums = Válido en: { $museums }.
 pass-museums-online = La página de su reserva indica los museos.
 pass-products = Solo para: { $products }.
 pass-proof = Traiga su acreditación.
+pass-persons = Admite hasta { $count } personas juntas.
 pass-expired = caducado
 
 ## States of days and times. A cell has room for about seven letters.

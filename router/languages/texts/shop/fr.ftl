@@ -172,6 +172,9 @@ bundle-within =
 bundle-dates = La première visite n’est possible que certains jours, indiqués dans le calendrier.
 bundle-refused = Ce billet ne permet pas ces jours. Choisissez un autre jour.
 door-when = { $door } : { $when }
+no-latecomers = Les retardataires ne sont pas admis.
+entry-closes = L’accès ferme { $minutes } min avant le début.
+private-slot = Ce créneau est réservé à votre groupe.
 pass-days =
     { $count ->
         [one] Un jour de votre choix
@@ -188,6 +191,7 @@ pass-museums = Valable dans : { $museums }.
 pass-museums-online = La page de votre réservation indique les musées.
 pass-products = Uniquement pour : { $products }.
 pass-proof = Munissez-vous d’un justificatif.
+pass-persons = Valable pour { $count } personnes au plus, entrant ensemble.
 pass-expired = expiré
 
 ## States of days and times. A cell has room for about seven letters.

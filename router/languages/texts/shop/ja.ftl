@@ -144,6 +144,9 @@ bundle-within =
 bundle-dates = 最初のご利用は、カレンダーに表示された日に限ります。
 bundle-refused = このチケットでは、この日程は選べません。別の日をお選びください。
 door-when = { $door }：{ $when }
+no-latecomers = 開始後は入場できません。
+entry-closes = 入場は開始{ $minutes }分前に締め切ります。
+private-slot = この時間はお客様のグループの貸切です。
 pass-days =
     { $count ->
         [1] お好きな1日
@@ -160,6 +163,7 @@ pass-museums = 対象施設：{ $museums }。
 pass-museums-online = 対象施設は予約ページでご確認ください。
 pass-products = { $products }にのみ有効です。
 pass-proof = 証明書をお持ちください。
+pass-persons = { $count }名までご一緒に入場できます。
 pass-expired = 期限切れ
 
 ## States of days and times. A cell has room for about seven letters.

@@ -176,6 +176,9 @@ bundle-within =
 bundle-dates = A primeira visita só é possível em certos dias, indicados no calendário.
 bundle-refused = Este bilhete não permite estes dias. Escolha outro dia.
 door-when = { $door }: { $when }
+no-latecomers = Não é permitida a entrada após o início.
+entry-closes = A entrada fecha { $minutes } min antes do início.
+private-slot = Este horário é exclusivo do seu grupo.
 pass-days =
     { $count ->
         [one] Um dia à sua escolha
@@ -192,6 +195,7 @@ pass-museums = Válido em: { $museums }.
 pass-museums-online = A página da sua reserva indica os museus.
 pass-products = Apenas para: { $products }.
 pass-proof = Traga um comprovativo.
+pass-persons = Admite até { $count } pessoas em conjunto.
 pass-expired = expirado
 
 ## States of days and times. A cell has room for about seven letters.

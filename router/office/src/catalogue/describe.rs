@@ -155,6 +155,8 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         channels,
         keep,
         min_notice_hours,
+        is_private,
+        written_book_ahead_days,
         release,
     } = offer;
     let Schedule {
@@ -162,6 +164,7 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         opening,
         starts,
         late_entry_minutes,
+        entry_closes_minutes_before,
         closed,
     } = schedule;
     let Pricing {
@@ -200,7 +203,7 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         "capacity_per_day": (!has_slots).then_some(capacity),
         "last_entry_before_close_minutes": last_entry_before_close_minutes,
         "on_sale": on_sale,
-        "book_ahead_days": book_ahead_days,
+        "book_ahead_days": written_book_ahead_days.unwrap_or(*book_ahead_days),
         "hold_minutes": hold_minutes,
         "min_units_per_booking": min_units_per_booking,
         "max_units_per_booking": max_units_per_booking,
@@ -210,6 +213,8 @@ fn product(product: &ProductDefinition, clock: &VenueClock<'_>) -> Value {
         "re_entry": re_entry,
         "early_entry_minutes": early_entry_minutes,
         "late_entry_minutes": (*late_entry_minutes > 0).then_some(late_entry_minutes),
+        "entry_closes_minutes_before": entry_closes_minutes_before,
+        "private": is_private.then_some(true),
         "dates": dates.texts(),
         "opening": opening.iter().map(hours).collect::<Value>(),
         "starts": starts.iter().map(start_times).collect::<Value>(),

@@ -143,7 +143,7 @@ impl<'a> Summary<'a> {
                 continue;
             };
             let sold_until = if self.query.at_counter {
-                slot.end
+                product.schedule.entry_closes(slot.slot.start).unwrap_or(slot.end)
             } else {
                 bookable_until(product, slot)
             };

@@ -108,6 +108,9 @@ pub(crate) struct Good<'a> {
     /// For a pass: whether staff check a proof.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     id_required: bool,
+    /// For a pass: the number of people whom one scan admits together.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pax: Option<u32>,
 }
 
 /// The kind of a good.
@@ -213,6 +216,7 @@ impl<'a> Good<'a> {
             valid_from: pass.map(|pass| pass.valid_from.as_str()),
             entries: pass.map(|pass| pass.entries.as_str()),
             id_required: pass.is_some_and(|pass| pass.id_required),
+            pax: pass.map(|pass| pass.pax),
         }
     }
 }

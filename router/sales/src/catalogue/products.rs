@@ -146,6 +146,12 @@ pub(crate) struct Product<'a> {
     /// Gates admit visitors this many minutes after the end of their slot; missing if they do not.
     #[serde(skip_serializing_if = "Option::is_none")]
     late_entry_minutes: Option<u32>,
+    /// Gates and all sales close this many minutes before the start of a slot.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    entry_closes_minutes_before: Option<u32>,
+    /// Whether a booking has its slot to itself.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    private: bool,
     /// Days on which the product does not take place, in the notation of the catalogue file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     closed: Vec<String>,
@@ -368,6 +374,8 @@ impl<'a> Product<'a> {
             opening: OpeningHours::list(&product.schedule.opening),
             starts: product.schedule.starts.iter().map(StartTimes::from).collect(),
             late_entry_minutes: Some(product.schedule.late_entry_minutes).filter(|&minutes| minutes > 0),
+            entry_closes_minutes_before: product.schedule.entry_closes_minutes_before,
+            private: offer.is_private,
             closed: product.schedule.closed.texts(),
             min_notice_hours: Some(offer.min_notice_hours).filter(|&hours| hours > 0),
             release: offer.release.iter().map(ReleaseBatch::from).collect(),

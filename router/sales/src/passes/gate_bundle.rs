@@ -72,6 +72,8 @@ pub(crate) struct PassEdition {
     valid_from: &'static str,
     /// Whether the visitor must show a proof.
     id_required: bool,
+    /// The number of people whom one scan admits together.
+    pax: u32,
     /// Ids of the products at whose gates a pass admits; empty for all.
     products: Vec<String>,
     /// For each cancelled pass: the booking's sequence number and the ticket's number.
@@ -104,6 +106,7 @@ impl PassEdition {
             entries: edition.terms.entries.as_str(),
             valid_from: edition.terms.valid_from.as_str(),
             id_required: edition.terms.id_required,
+            pax: edition.terms.pax,
             products: edition.terms.products,
             void,
             used,

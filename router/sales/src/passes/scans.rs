@@ -42,6 +42,8 @@ pub(crate) struct GatePass {
     issuer: String,
     /// Whether the visitor must show a proof.
     id_required: bool,
+    /// The number of people whom one scan admits together.
+    pax: u32,
 }
 
 /// A pass at a gate, as its issuer last described it.
@@ -204,6 +206,7 @@ impl<'a> ShownPass<'a> {
             pass: Pass::new(&self.record.good, &self.record.name, &self.record.pass),
             issuer: self.issuer.slug.clone(),
             id_required: self.record.terms.id_required,
+            pax: self.record.terms.pax,
         })
     }
 

@@ -132,3 +132,12 @@ async fn streams_and_copies_follow_a_batch_and_a_notice_without_any_sale() {
         }
     }
 }
+
+#[tokio::test]
+async fn export_has_the_days_on_sale_as_they_were_written() {
+    let house = House::with("PRODUCT", &["release: [{ months_ahead: 6 }]"]).await;
+    let admin = [("authorization", super::ADMIN)];
+    let path = "/v1/admin/network?network=canal";
+    let export = house.router.request("GET", path, &admin, String::new()).await.json();
+    assert_eq!(export["venues"][0]["products"][0]["book_ahead_days"], 90);
+}

@@ -111,6 +111,25 @@ async fn full_building_refuses_a_pass_without_beginning_it() {
 }
 
 #[tokio::test]
+async fn family_pass_needs_room_for_all_its_persons() {
+    let city = City::new().await;
+    let single = city.buy("daily").await;
+    ok(city
+        .import(&super::MUSEUMS.replace("id: daily,", "id: daily, pax: 2,"))
+        .await);
+    let family = city.buy("daily").await;
+    assert_eq!(city.enter(&single, "south").await, "accepted");
+    assert_eq!(city.enter(&family, "south").await, "rejected building_full");
+    let exit = json!({ "venue": "south", "direction": "exit" });
+    city.check(&single, exit.clone()).await;
+    let entry = city.check(&family, json!({ "venue": "south" })).await;
+    assert_eq!(entry["pass"]["pax"], 2);
+    assert_eq!(city.inside("south").await, 2);
+    city.check(&family, exit).await;
+    assert_eq!(city.inside("south").await, 0);
+}
+
+#[tokio::test]
 async fn annulled_entry_gives_the_pass_its_days_back() {
     let city = City::new().await;
     let pass = city.buy("three-days").await;

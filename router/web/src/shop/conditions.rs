@@ -47,7 +47,7 @@ pub(super) fn notice(language: &Language, product: &Product) -> Option<String> {
     Some(text.into_owned())
 }
 
-/// The terms of refund and change.
+/// The conditions of entry, and the terms of refund and change.
 pub(super) fn terms(language: &Language, offer: &Offer) -> Markup {
     let rules = |Stop { venue, product }: &Stop| ProductRules {
         name: language.list([&venue.name, &product.name].map(|name| language.isolate(name))),
@@ -57,6 +57,10 @@ pub(super) fn terms(language: &Language, offer: &Offer) -> Markup {
     let products: Vec<_> = offer.stops.iter().map(rules).collect();
     let is_final = matches!(products[0].refund, Some(Rule::Never(_)));
     html! {
+        @for product in offer.stops.iter().map(|stop| &stop.product) {
+            @if product.private { p { (t!(language, "private-slot")) } }
+            @if let Some(minutes) = product.entry_closes_minutes_before { p { (language.entry_closes(minutes)) } }
+        }
         @for text in language.terms_of_order(&products, offer.pass.is_some(), offer.currency()) { p { (text) } }
         @if !is_final && fees::of(offer).next().is_some() { p { (t!(language, "terms-fees-stay")) } }
     }

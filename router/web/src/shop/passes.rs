@@ -98,7 +98,7 @@ pub(super) fn where_valid(visit: &Visit<'_>, ids: &[String], known: &[Venue]) ->
     }
 }
 
-/// Names the products to which a pass is limited, and the need for a proof. `products` are those of its seller.
+/// Names the products to which a pass is limited, its persons, and the need for a proof. `products` are those of its seller.
 pub(super) fn restrictions(visit: &Visit<'_>, pass: &Good, products: &[Product]) -> Markup {
     let language = visit.language;
     let names = pass.products.iter().map(|id| {
@@ -107,6 +107,7 @@ pub(super) fn restrictions(visit: &Visit<'_>, pass: &Good, products: &[Product])
     });
     html! {
         @if !pass.products.is_empty() { " " (t!(language, "pass-products", products = language.list(names))) }
+        @if pass.pax > 1 { " " (t!(language, "pass-persons", count = pass.pax)) }
         @if pass.id_required { " " (t!(language, "pass-proof")) }
     }
 }

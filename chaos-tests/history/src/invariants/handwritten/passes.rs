@@ -104,6 +104,7 @@ impl Log {
             good: "pass".to_owned(),
             products: Vec::new(),
             sold_at: Timestamp(0),
+            pax: 1,
             validity: pass.validity,
             void: false,
             used: false,

@@ -90,6 +90,11 @@ pub struct ProductDescription {
     pub starts: Vec<StartsDescription>,
     /// Gates admit visitors this many minutes after the end of their slot. Default: 0.
     pub late_entry_minutes: Option<i64>,
+    /// Gates and all sales close this many minutes before the start of a slot; 0 admits no latecomers. Default: gates
+    /// admit until the end of the slot.
+    pub entry_closes_minutes_before: Option<i64>,
+    /// Whether a booking has its slot to itself. Default: `false`.
+    pub private: Option<bool>,
     /// Days on which the product does not take place, written as in the venue's `closed`.
     #[serde(default)]
     pub closed: Vec<String>,

@@ -102,7 +102,7 @@ pub struct QuestionDescription {
     pub per: Option<String>,
     /// Whether a buyer must answer. Default: `false`.
     pub required: Option<bool>,
-    /// The options of a `choice`: 2 to 250.
+    /// The options of a `choice`: 1 to 250.
     #[serde(default)]
     pub options: Vec<String>,
     /// Whether an online gate shows the answer. Default: `false`.

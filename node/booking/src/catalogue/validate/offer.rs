@@ -17,9 +17,10 @@ pub(super) fn offer(at: &str, product: &ProductDescription, capacity: u32, repor
         product.book_ahead_days,
         1..=MAX_BOOK_AHEAD_DAYS,
     );
+    let written = days.unwrap_or(DEFAULT_BOOK_AHEAD_DAYS);
     // One day more, so that a batch at midnight finds its slots planned.
     let released = release.iter().map(|batch| batch.day.days_on_sale() + 1);
-    let days = released.fold(days.unwrap_or(DEFAULT_BOOK_AHEAD_DAYS), u32::max);
+    let days = released.fold(written, u32::max);
     let days = days.min(MAX_BOOK_AHEAD_DAYS as u32);
     let (notice_at, hours) = (format!("{at}/min_notice_hours"), product.min_notice_hours.unwrap_or(0));
     let min_notice_hours = report.number(&notice_at, hours, 0..=MAX_HOURS_BEFORE);
@@ -30,12 +31,21 @@ pub(super) fn offer(at: &str, product: &ProductDescription, capacity: u32, repor
     }
     let channels = channels(at, product.channels.as_deref(), report);
     let keep = keep(&format!("{at}/keep"), product, channels, capacity, report);
+    let is_private = product.private.unwrap_or(false);
+    if is_private && (!keep.is_empty() || release.iter().any(|batch| batch.share_basis_points.is_some())) {
+        report.add(
+            format!("{at}/private"),
+            "one booking takes the whole slot; remove keep and the shares of release",
+        );
+    }
     (
         Offer {
             channels,
             keep,
             min_notice_hours,
             release,
+            is_private,
+            written_book_ahead_days: (written < days).then_some(written),
         },
         days,
     )

@@ -1,7 +1,7 @@
 //! Validates the settings of a pass. Its venues may be in other files, so the router checks that they exist.
 
 use super::fields::Report;
-use crate::catalogue::bounds::{DEFAULT_USE_WITHIN_DAYS, MAX_PASS_DAYS, MAX_PASS_VENUES, MAX_PRODUCTS};
+use crate::catalogue::bounds::{DEFAULT_USE_WITHIN_DAYS, MAX_PASS_DAYS, MAX_PASS_VENUES, MAX_PAX, MAX_PRODUCTS};
 use crate::catalogue::{GoodDescription, GoodKind, PassDefinition, PassEntries, PassStart};
 
 /// Returns the settings if the good at `at`, which `venue` sells, is a pass.
@@ -22,6 +22,7 @@ pub(super) fn pass(
             ("valid_from", good.valid_from.is_some()),
             ("entries", good.entries.is_some()),
             ("id_required", good.id_required.is_some()),
+            ("pax", good.pax.is_some()),
         ];
         for (field, _) in fields.into_iter().filter(|(_, is_set)| *is_set) {
             report.add(at(field), "only a pass has this; set `kind` to pass, or remove it");
@@ -41,6 +42,7 @@ pub(super) fn pass(
         valid_from: valid_from.unwrap_or(PassStart::FirstScan),
         entries: entries.unwrap_or(PassEntries::OncePerVenue),
         id_required: good.id_required.unwrap_or(false),
+        pax: report.number(at("pax"), good.pax.unwrap_or(1), 1..=MAX_PAX),
     })
 }
 

@@ -37,7 +37,7 @@ fn question(at: &str, question: &QuestionDescription, language: &str, report: &m
         kind => report.choice(format!("{at}/kind"), kind, QuestionKind::ALL, QuestionKind::as_str),
     };
     match (kind, question.options.len()) {
-        (Some(QuestionKind::Choice), ..2) => report.add(format!("{at}/options"), "list at least two options"),
+        (Some(QuestionKind::Choice), 0) => report.add(format!("{at}/options"), "list at least one option"),
         (Some(QuestionKind::Text | QuestionKind::YesNo), 1..) => {
             report.add(
                 format!("{at}/options"),

@@ -1,8 +1,8 @@
-//! Validates when a product takes place: its dates, its own hours or start times, and late entry.
+//! Validates when a product takes place: its dates, its own hours or start times, and the end of entry.
 
 use super::fields::Report;
 use super::opening::{dates, days_and_dates, hours, list_of_dates, minute_of_day};
-use crate::catalogue::bounds::{MAX_OPENINGS, MAX_SPAN_MINUTES, MAX_STARTS};
+use crate::catalogue::bounds::{DEFAULT_EARLY_ENTRY_MINUTES, MAX_OPENINGS, MAX_SPAN_MINUTES, MAX_STARTS};
 use crate::catalogue::{ProductDescription, ProductKind, Schedule, Starts, StartsDescription};
 
 /// Validates the schedule of the product at `at`.
@@ -41,8 +41,29 @@ pub(super) fn schedule(at: &str, product: &ProductDescription, report: &mut Repo
         opening,
         starts,
         late_entry_minutes: late.unwrap_or(0),
+        entry_closes_minutes_before: entry_closes(at, product, report),
         closed: list_of_dates(&format!("{at}/closed"), &product.closed, report),
     }
+}
+
+fn entry_closes(at: &str, product: &ProductDescription, report: &mut Report) -> Option<u32> {
+    let (at, minutes) = (
+        format!("{at}/entry_closes_minutes_before"),
+        product.entry_closes_minutes_before?,
+    );
+    let opens = product
+        .early_entry_minutes
+        .unwrap_or(DEFAULT_EARLY_ENTRY_MINUTES.into());
+    if product.kind == ProductKind::Day.as_str() {
+        report.add(&at, "a day pass has no start; use last_entry_before_close_minutes");
+    } else if product.late_entry_minutes.is_some_and(|late| late > 0) {
+        report.add(&at, "contradicts late_entry_minutes; remove one");
+    } else if minutes >= opens {
+        let detail =
+            format!("gates open only {opens} minutes before the start; raise early_entry_minutes above {minutes}");
+        report.add(&at, detail);
+    }
+    Some(report.number(at, minutes, 0..=MAX_SPAN_MINUTES))
 }
 
 fn starts(at: &str, starts: &StartsDescription, report: &mut Report) -> Starts {

@@ -96,6 +96,7 @@ pub(super) fn pass(pass: &PassDefinition) -> Value {
         valid_from,
         entries,
         id_required,
+        pax,
     } = pass;
     json!({
         "venues": venues,
@@ -105,5 +106,6 @@ pub(super) fn pass(pass: &PassDefinition) -> Value {
         "valid_from": valid_from.as_str(),
         "entries": entries.as_str(),
         "id_required": id_required.then_some(true),
+        "pax": (*pax > 1).then_some(pax),
     })
 }

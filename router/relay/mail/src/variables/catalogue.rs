@@ -73,7 +73,7 @@ impl<'a> Writer<'a> {
         })
     }
 
-    /// `Grounds: all day` and `Palaces: 11:15`.
+    /// `Grounds: all day` and `Palaces: 11:15`, then when entry closes.
     pub(super) fn doors(&self, visit: &Visit<'_>) -> Vec<String> {
         let doors = visit.product.iter().flat_map(|product| &product.doors).map(|door| {
             let is_timed = door.valid == DoorValidity::Slot && !visit.is_day_pass();
@@ -81,7 +81,12 @@ impl<'a> Writer<'a> {
             self.language
                 .door(name, is_timed.then(|| local_start(visit.slot).time()))
         });
-        doors.collect()
+        let closes = visit
+            .product
+            .and_then(|product| product.schedule.entry_closes_minutes_before);
+        doors
+            .chain(closes.map(|minutes| self.language.entry_closes(minutes)))
+            .collect()
     }
 
     fn naming<'t>(&self, visit: &Visit<'t>, id: &'t str) -> UnitNaming<'t> {

@@ -57,6 +57,7 @@ pub(super) fn describe(writer: &Writer<'_>, passes: &[Pass<'_>], earlier: usize,
                 .map(|id| language.isolate(writer.product_of(venue, id))),
         );
         sentences.extend((!products.is_empty()).then(|| t!(language, "pass-products", products = products)));
+        sentences.extend((pass.pax > 1).then(|| t!(language, "pass-persons", count = pass.pax)));
         sentences.extend(pass.id_required.then(|| t!(language, "pass-proof")));
     }
     let name = writer.good(venue, good);

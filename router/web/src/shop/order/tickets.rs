@@ -159,6 +159,9 @@ fn codes(visit: &Visit<'_>, purchase: &Purchase, entry: &Entry<'_>) -> Markup {
             @let is_timed = door.valid == "slot" && !entry.is_day_pass();
             br; (language.door(&door.name, is_timed.then(|| entry.start().local.time())))
         }
+        @if let Some(minutes) = entry.product.and_then(|product| product.entry_closes_minutes_before) {
+            br; (language.entry_closes(minutes))
+        }
     };
     list(visit, purchase, entry.venue, tickets, &|ticket| Caption {
         name: entry.unit_name(language, &ticket.unit),

@@ -6,8 +6,8 @@ import { DAY_MS } from './bundle.js';
 import { localTime } from './clock.js';
 import { admitsProduct, innerDoor } from './doors.js';
 
-/** @param {{ name: string, id_required: boolean }} pass */
-export const unitOfPass = ({ name, id_required }) => ({ name, proof_required: id_required });
+/** @param {{ name: string, id_required: boolean, pax: number }} pass */
+export const unitOfPass = ({ name, id_required, pax }) => ({ name, pax, proof_required: id_required });
 
 /**
  * The museum that sold a pass, if it has passes that are valid here.

@@ -83,9 +83,8 @@ export function resultContent(outcome) {
     const name = unitName(unit);
     const needsProof = verdict === 'accepted' && unit?.proof_required;
     const figure = shape(unit?.type === 'CHILD' || unit?.type === 'INFANT' ? 'child' : 'adult', '');
-    // Every code admits one person: a family has a ticket for each.
     return html`${head}
-      <p class="people"><b>${formatNumber(1)}</b> ${figure}${!needsProof && html`<span>${isolated(name)}</span>`}</p>
+      <p class="people"><b>${formatNumber(unit?.pax ?? 1)}</b> ${figure}${!needsProof && html`<span>${isolated(name)}</span>`}</p>
       ${needsProof && html`<p class="check">${filled('seeCard', { name })}</p>`}${about(outcome)}`;
   }
   const { fact, reason } = explain(outcome);

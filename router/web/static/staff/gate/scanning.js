@@ -131,7 +131,7 @@ async function checkOnline(scan) {
     visitor = admission.visitor;
     const step = { accepted: 1, left: -1 }[/** @type {string} */ (checked.outcome?.verdict)] ?? 0;
     // At a door, the visitor may be inside already.
-    if (state.occupancy && !scan.door) state.occupancy.inside += step;
+    if (state.occupancy && !scan.door) state.occupancy.inside += step * (admission.pass?.pax ?? 1);
   } catch (error) {
     const code = error instanceof ApiError && error.problem?.code;
     if (code === 'too_many_scans') {

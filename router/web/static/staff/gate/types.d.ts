@@ -8,6 +8,8 @@ export interface Unit {
   type?: string;
   name?: string;
   proof_required?: boolean;
+  /** Only a pass can admit several people with one code. */
+  pax?: number;
   re_entry?: boolean;
   product_name?: string;
   /** Whether its tickets bear a name. */
@@ -37,6 +39,7 @@ export interface Edition {
   entries: 'once_per_venue' | 'once_per_day';
   valid_from: 'first_scan' | 'sale';
   id_required: boolean;
+  pax: number;
   products?: string[];
   void?: [booking: number, pass: number][];
   used?: [booking: number, pass: number, firstDay: string, hasEnteredHere: boolean][];
@@ -184,7 +187,7 @@ export interface Admission {
   at?: string;
   first?: { at: string; gate: string };
   admits?: Unit & { unit: string; slot: string };
-  pass?: { name: string; id_required: boolean; use_by: string; last_day?: string };
+  pass?: { name: string; id_required: boolean; pax: number; use_by: string; last_day?: string };
   visitor?: Visitor;
   party?: { position: number; size: number; unused: number };
 }

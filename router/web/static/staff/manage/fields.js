@@ -35,6 +35,8 @@ const FIELDS = {
   last_entry_before_close_minutes: { kind: 'whole' },
   early_entry_minutes: { kind: 'whole' },
   late_entry_minutes: { kind: 'whole' },
+  entry_closes_minutes_before: { kind: 'whole', hint: 'entryClosesHint' },
+  private: { kind: 'check', fallback: false },
   hold_minutes: { kind: 'whole', min: 1 },
   min_units_per_booking: { kind: 'whole', min: 1 },
   max_units_per_booking: { kind: 'whole', min: 1 },

@@ -35,7 +35,14 @@ export function passFields() {
     const nameOf = (/** @type {string} */ id) => localName(products.find((product) => product.id === id) ?? {});
     const ids = [...new Set(products.map(({ id }) => id))];
     const offered = venues.filter(({ id }) => museum.session.venues.includes(id) || editor.base?.venues?.includes(id));
-    const keys = ['days', 'valid_from', pass.valid_from !== 'sale' && 'use_within_days', 'entries', 'id_required'];
+    const keys = [
+      'days',
+      'valid_from',
+      pass.valid_from !== 'sale' && 'use_within_days',
+      'entries',
+      'pax',
+      'id_required',
+    ];
     return html`
       <h2>${text('validity')}</h2>
       ${editor.fields(pass, [...keys, venues.length > 1 && 'venues', 'products'], {

@@ -119,7 +119,7 @@ export function questionsSection(editor) {
       editor.fields(question, ['label', 'kind', ...options, 'per', 'required', 'show_at_gate', 'description'], {
         label: REQUIRED,
         kind: { label: text('answerKind'), choices: ['text', 'yes_no', 'choice'] },
-        options: { required: true, hint: 'optionsHint', check: (all) => all.length < 2 && t('atLeast', { limit: 2 }) },
+        options: { required: true, hint: 'optionsHint' },
       }),
       editor.translations(question, ['label', ...options, 'description']),
     ];

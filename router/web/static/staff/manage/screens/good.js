@@ -12,7 +12,7 @@ import { t, text } from '../words.js';
 /** @typedef {import('../types.js').Part} Part */
 
 const AMOUNTS = ['min_amount', 'max_amount', 'suggested'];
-const OF_PASSES = ['venues', 'products', 'days', 'valid_from', 'use_within_days', 'entries', 'id_required'];
+const OF_PASSES = ['venues', 'products', 'days', 'valid_from', 'use_within_days', 'entries', 'pax', 'id_required'];
 
 /**
  * The keys that a good cannot have, because of its kind or its fixed price.

@@ -23,10 +23,12 @@ const FURTHER = [
   'last_entry_before_close_minutes',
   'early_entry_minutes',
   'late_entry_minutes',
+  'entry_closes_minutes_before',
   'hold_minutes',
   'min_units_per_booking',
   'max_units_per_booking',
   're_entry',
+  'private',
 ];
 
 /** @param {string} kind */
@@ -148,7 +150,9 @@ function ruleRow(rule, editor) {
 function fields(product, editor) {
   /** @type {Part[]} */
   const rules = product.price_rules ?? [];
-  const further = FURTHER.filter((key) => product.kind !== 'day' || !key.startsWith('last_entry') || key in product);
+  const further = FURTHER.filter(
+    (key) => product.kind !== 'day' || !/^(last_entry|entry_closes)/.test(key) || key in product,
+  );
   const times = [
     nothing('ownTimesHint'),
     datesField(editor, product, 'dates'),

@@ -385,6 +385,7 @@ export default {
     'Sie können Plätze jedes Zeitfensters für einen Verkaufsweg zurückhalten, etwa die Kasse. Kein anderer verkauft sie.',
   keptFor: 'Plätze nur für: {name}',
   whenSold: 'Wann Besucher buchen können',
+  entryClosesHint: '0: kein Einlass nach Beginn. Leer: bis zum Ende des Zeitfensters.',
   noticeHint: 'Das Personal kann auch danach verkaufen.',
   releaseHint:
     'Plätze können in Kontingenten in den Verkauf gehen, etwa der ganze nächste Monat am 10. Das Personal kann sie früher verkaufen.',
@@ -504,6 +505,8 @@ export default {
   field_starts: 'Anfangszeiten',
   field_at: 'Beginn um',
   field_late_entry_minutes: 'Später Einlass (Minuten)',
+  field_entry_closes_minutes_before: 'Einlassschluss (Minuten vor Beginn)',
+  field_private: 'Privat: Eine Buchung belegt das ganze Zeitfenster',
   field_days: 'Wochentage',
   field_from: 'Von',
   field_to: 'Bis',

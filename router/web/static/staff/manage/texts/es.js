@@ -381,6 +381,7 @@ export default {
   keepHint: 'Puede reservar plazas de cada franja para un canal, como la taquilla. Ningún otro las vende.',
   keptFor: 'Plazas reservadas: {name}',
   whenSold: 'Cuándo se puede reservar',
+  entryClosesHint: '0: nadie entra tras el inicio. Vacío: hasta el final de la franja.',
   noticeHint: 'El personal puede vender después.',
   releaseHint:
     'Las plazas pueden salir a la venta por lotes, como todo el mes siguiente el día 10. El personal puede venderlas antes.',
@@ -496,6 +497,8 @@ export default {
   field_starts: 'Horas de inicio',
   field_at: 'Empieza a las',
   field_late_entry_minutes: 'Entrada tardía (minutos)',
+  field_entry_closes_minutes_before: 'Cierre del acceso (minutos antes del inicio)',
+  field_private: 'Privado: una reserva ocupa toda la franja',
   field_days: 'Días de la semana',
   field_from: 'Desde',
   field_to: 'Hasta',

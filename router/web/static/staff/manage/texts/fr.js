@@ -388,6 +388,7 @@ export default {
   keepHint: 'Vous pouvez réserver des places de chaque créneau à un canal, comme le guichet. Aucun autre ne les vend.',
   keptFor: 'Places réservées : {name}',
   whenSold: 'Quand les visiteurs peuvent réserver',
+  entryClosesHint: '0 refuse les retardataires. Sans valeur, l’accès dure tout le créneau.',
   noticeHint: 'Le personnel peut encore vendre ensuite.',
   releaseHint:
     'Les places peuvent être mises en vente par lots, comme tout le mois suivant le 10. Le personnel peut les vendre avant.',
@@ -508,6 +509,8 @@ export default {
   field_starts: 'Heures de début',
   field_at: 'Commence à',
   field_late_entry_minutes: 'Entrée tardive (minutes)',
+  field_entry_closes_minutes_before: 'Fermeture de l’accès (minutes avant le début)',
+  field_private: 'Visite privée, une seule réservation par créneau',
   field_days: 'Jours de la semaine',
   field_from: 'De',
   field_to: 'À',

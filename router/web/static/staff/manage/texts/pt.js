@@ -380,6 +380,7 @@ export default {
   keepHint: 'Pode reservar lugares de cada horário para um canal, como a bilheteira. Nenhum outro os vende.',
   keptFor: 'Lugares reservados: {name}',
   whenSold: 'Quando se pode reservar',
+  entryClosesHint: '0: ninguém entra após o início. Vazio: até ao fim do horário.',
   noticeHint: 'A equipa ainda pode vender depois.',
   releaseHint:
     'Os lugares podem ser postos à venda por lotes, como todo o mês seguinte no dia 10. A equipa pode vendê-los antes.',
@@ -498,6 +499,8 @@ export default {
   field_starts: 'Horas de início',
   field_at: 'Começa às',
   field_late_entry_minutes: 'Entrada tardia (minutos)',
+  field_entry_closes_minutes_before: 'Fecho da entrada (minutos antes do início)',
+  field_private: 'Privado: uma reserva ocupa todo o horário',
   field_days: 'Dias da semana',
   field_from: 'Das',
   field_to: 'Até',
