@@ -11,4 +11,4 @@ pub(crate) mod script;
 pub(crate) use self::exchange::ExchangeTerms;
 pub(crate) use self::fees::{cancellation_fees, reserved_name};
 pub(crate) use self::overrule::{about_overrule, overrule};
-pub(crate) use self::rows::{BookedTerms, view};
+pub(crate) use self::rows::{BookedTerms, omit_lapsed, view};

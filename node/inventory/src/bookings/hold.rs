@@ -274,7 +274,7 @@ impl<'a> Selection<'a> {
         let lines = resolve(catalogue, venue, requests, transaction.rules)?;
         let demands = find_slots(transaction, &lines)?;
         if lines.iter().any(|line| !line.is_plain) {
-            party::check_party(&lines)?;
+            party::check_party(&lines, false)?;
         }
         check_quantities(&lines)?;
         check_accompanied(&lines)?;
@@ -303,7 +303,7 @@ impl<'a> Selection<'a> {
         let (now, rules) = (transaction.now, transaction.rules);
         let lines = resolve(catalogue, venue, requests, rules)?;
         let demands = find_slots(transaction, &lines)?;
-        party::check_party(&lines)?;
+        party::check_party(&lines, true)?;
         check_quantities(&lines)?;
         for demand in &demands {
             let known = booking

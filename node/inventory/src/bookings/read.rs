@@ -49,5 +49,6 @@ fn current_booking(rows: &dyn ReadRows, id: RecordId, stored: &Booking) -> Resul
     };
     let mut view = views::booking(&catalogue.row, id, stored);
     admission::apply_scans(rows, &catalogue, id, stored, &mut view)?;
+    crate::terms::omit_lapsed(rows, &catalogue, stored, &mut view)?;
     Ok(Some(Answer::Booking(view)))
 }

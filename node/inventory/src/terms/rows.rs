@@ -2,11 +2,15 @@
 
 use rotunda_booking::catalogue::Terms;
 use rotunda_booking::codec::wire::Wire;
+use rotunda_booking::outcome::BookingView;
 use rotunda_booking::terms::ProductTerms;
 use rotunda_booking::time::Timestamp;
 
-use crate::bookings::{Booking, Line};
+use crate::bookings::{Booking, Line, is_dropped, slot_of};
 use crate::catalogue::{Catalogue, VenueRow};
+use crate::rows::{ReadRows, RowsError};
+use crate::slots::Slot;
+use crate::values::read_row;
 
 /// The terms of a booking, by the number of the product. Products without terms are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Wire)]
@@ -74,4 +78,27 @@ pub(crate) fn view(venue: &VenueRow, booking: &Booking) -> Vec<ProductTerms> {
         terms: terms.clone(),
     });
     all.collect()
+}
+
+/// Removes from a view the terms that no longer bind, because the catalogue has dropped all booked slots of their product.
+pub(crate) fn omit_lapsed(
+    rows: &dyn ReadRows,
+    catalogue: &Catalogue,
+    booking: &Booking,
+    view: &mut BookingView,
+) -> Result<(), RowsError> {
+    for (product, _) in booking.terms() {
+        let mut has_lapsed = false;
+        for (_, line) in booking.remaining_lines().filter(|(_, line)| line.product == *product) {
+            let slot = read_row::<Slot>(rows, slot_of(view.id.venue, line))?;
+            has_lapsed = is_dropped(catalogue, line, slot.as_ref());
+            if !has_lapsed {
+                break;
+            }
+        }
+        if has_lapsed {
+            view.terms.retain(|shown| shown.product != catalogue.row.name(*product));
+        }
+    }
+    Ok(())
 }

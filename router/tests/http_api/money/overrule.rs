@@ -166,3 +166,12 @@ async fn wrong_requests_and_other_roles_change_nothing() {
         .await
         .refused("nodes_behind");
 }
+
+#[tokio::test]
+async fn pupil_is_moved_although_the_carer_needs_ten() {
+    let museums = Museums::with_fees().await;
+    let sale = museums.paid_order(&[line("pupil", 10), line("carer", 1)]).await;
+    let mut later = about(&sale, &[0]);
+    later["slot"] = slot(11).into();
+    museums.step(MANAGER, &sale, "rebook", later).await.ok();
+}

@@ -258,3 +258,19 @@ async fn only_refundable_products_are_offered_and_no_part_of_a_bundle() {
         .ok();
     assert_eq!(museums.router.provider.kept(), 1_400 + 1_900);
 }
+
+#[tokio::test]
+async fn order_shows_no_terms_for_a_dropped_slot() {
+    let museums = Museums::with_terms(&["refund: never", "change: never"]).await;
+    let [order, booking] = museums.both_sales(&[line("adult", 1)]).await;
+    museums
+        .set_terms(&["opening: [{ days: [wed], from: '12:00', to: '18:00' }]"])
+        .await;
+    assert_eq!(
+        units(&museums.get(&path(&order)).await["refund_terms"]["amount"]),
+        1_400
+    );
+    assert!(museums.get(&path(&booking)).await["terms"].is_null());
+    museums.step(BUYER, &order, "cancel", Value::Null).await.ok();
+    assert_eq!(museums.router.provider.kept(), 0);
+}

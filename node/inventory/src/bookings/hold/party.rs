@@ -53,9 +53,9 @@ fn booked<'a>(catalogue: &'a Catalogue, lines: &[Line], line: &Line) -> Party<'a
         .collect()
 }
 
-/// Checks `pax` and `max_per`.
+/// Checks `pax` and `max_per`. A manager may split a group, so `max_per` does not bind one.
 #[cold]
-pub(super) fn check_party(lines: &[ResolvedLine<'_>]) -> Result<(), Refusal> {
+pub(super) fn check_party(lines: &[ResolvedLine<'_>], by_manager: bool) -> Result<(), Refusal> {
     let mut problems = Problems::default();
     for (number, line) in lines.iter().enumerate() {
         let (least, most) = line.unit.persons().into_inner();
@@ -65,7 +65,7 @@ pub(super) fn check_party(lines: &[ResolvedLine<'_>]) -> Result<(), Refusal> {
                 None,
                 format!("pax of {} is from {least} to {most}", line.unit.slug),
             );
-        } else if let Some(allowed) = line.unit.exceeded_allowance(&requested(lines, line)) {
+        } else if !by_manager && let Some(allowed) = line.unit.exceeded_allowance(&requested(lines, line)) {
             problems.add(number, Some(allowed), too_many(line.unit, allowed));
         }
     }

@@ -36,6 +36,7 @@ pub(crate) fn signed_booking(rows: &dyn ReadRows, booking: BookingId) -> Result<
     };
     let mut booking = views::booking(&catalogue.row, id, &stored);
     apply_scans(rows, &catalogue, id, &stored, &mut booking)?;
+    crate::terms::omit_lapsed(rows, &catalogue, &stored, &mut booking)?;
     let ticket_keys = read_row::<TicketKeys>(rows, venue)?.unwrap_or_default();
     let Some(key) = ticket_keys.signing() else {
         let payloads = vec![None; booking.tickets.len() + booking.passes().count()];
