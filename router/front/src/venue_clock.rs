@@ -58,17 +58,20 @@ impl<'a> VenueClock<'a> {
         let instant = jiff::Timestamp::from_millisecond(now.0).ok()?;
         let local = self.zone.to_datetime(instant);
         let today = ServiceDay::from_civil(i32::from(local.year()), local.month() as u8, local.day() as u8)?;
-        let yesterday = today.plus_days(-1);
         let minute = i64::from(local.hour()) * 60 + i64::from(local.minute());
-        let mut last_night = self.definition.hours_on(yesterday);
-        let still_open = last_night.any(|hours| hours.ends_next_day() && minute < hours.to_minute.into());
-        let has_opened = || {
-            self.definition
-                .hours_on(today)
-                .any(|hours| minute >= hours.from_minute.into())
-        };
-        Some(if still_open && !has_opened() { yesterday } else { today })
+        let is_last_night = minute < i64::from(day_start(self.definition, today));
+        Some(if is_last_night { today.plus_days(-1) } else { today })
     }
+}
+
+/// The minute of local time at which a service day begins: midnight, unless an opening of the day before lasts longer.
+/// Then the day begins at the end of that opening, or with its own first one if that is earlier.
+pub fn day_start(venue: &VenueDefinition, day: ServiceDay) -> u16 {
+    let last_night = venue.hours_on(day.plus_days(-1)).filter(|hours| hours.ends_next_day());
+    let end = last_night.map(|hours| hours.to_minute).max();
+    end.map_or(0, |end| {
+        venue.hours_on(day).map(|hours| hours.from_minute).fold(end, u16::min)
+    })
 }
 
 /// The error for a time zone that is missing in this router's tables: a newer router imported the venue.

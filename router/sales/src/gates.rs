@@ -12,7 +12,7 @@ use rotunda_booking::admission::FootfallView;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::{ServiceDay, Timestamp};
-use rotunda_front::call::{Call, PathParams, json, query_json, query_response, unknown_venue};
+use rotunda_front::call::{Call, PathParams, invalid_parameter, json, query_json, query_response, unknown_venue};
 use rotunda_front::language::Localizer;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::routes::Routes;
@@ -81,7 +81,7 @@ pub(crate) struct GateBundle<'a> {
     /// The units of all products. A ticket without a unit tag, or with one that is not listed, is valid too, but its
     /// unit is unknown.
     units: Vec<GateUnit<'a>>,
-    /// The passes that the venue admits. Missing if there are none.
+    /// With `passes=true`: the passes that the venue admits. Missing if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     passes: Option<GatePasses>,
 }
@@ -125,12 +125,15 @@ pub(crate) struct Occupancy<'a> {
     params(
         ("from" = String, Query, description = "First service day, for example `2027-01-15`"),
         ("to" = Option<String>, Query, description = "Last service day, inclusive; default: the same as `from`"),
+        ("passes" = Option<bool>, Query, description = "Include `passes`, which takes a query at each shard of the network; default: `false`"),
         ("Accept-Language" = Option<String>, Header, description = "Preferred languages, for example `pt-BR, en;q=0.5`"),
     ),
     responses((status = 200, body = GateBundle)),
 )]
 pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> Result<Response, Problem> {
-    let [from, to] = call.parameters(["from", "to"])?;
+    let [from, to, passes] = call.parameters(["from", "to", "passes"])?;
+    let with_passes = passes.map_or(Ok(false), |text| text.parse::<bool>());
+    let with_passes = with_passes.map_err(|_| invalid_parameter("passes", "it must be `true` or `false`"))?;
     let (from, to) = service_days::read(from, to, MAX_BUNDLE_DAYS)?;
     let venue = call.venue(&slug, "{venue}")?;
     let query = Query::GateBundle {
@@ -146,7 +149,10 @@ pub(crate) async fn bundle(call: Call, PathParams(slug): PathParams<String>) -> 
         ));
     };
     let catalogue = venue_catalogue(&call, &slug).await?;
-    let passes = Box::pin(gate_bundle::read(&call, &venue, from)).await?;
+    let passes = match with_passes {
+        true => Box::pin(gate_bundle::read(&call, &venue, &catalogue.definition, from, to)).await?,
+        false => None,
+    };
     let (definition, mut localizer) = (&catalogue.definition, Localizer::of(&call.headers));
     let bundle = GateBundle {
         text,

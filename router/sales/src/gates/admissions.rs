@@ -19,13 +19,14 @@ use rotunda_booking::time::Timestamp;
 use rotunda_front::body;
 use rotunda_front::call::{Call, json};
 use rotunda_front::problem::{Code, Issue, Problem};
+use rotunda_protocol::shard_map::VenueInfo;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::commands::merge_tickets;
 use self::response::rejected_scan;
 use super::doors::{self, Known};
-use super::scanned_code::{ScannedCode, identify};
+use super::scanned_code::{ScannedCode, claims_foreign_pass, identify};
 use crate::passes::issuer_of;
 use crate::passes::scans::{self as pass_scans, ShownPass};
 
@@ -242,8 +243,6 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
     }
     let mut issues = Vec::new();
     let mut scans = Vec::with_capacity(sent.len());
-    // Scans whose code is forged or unreadable are not stored.
-    let mut rejected = Vec::new();
     for (n, mut scan) in sent.into_iter().enumerate() {
         let checkpoint = Checkpoint {
             products: std::mem::take(&mut scan.products),
@@ -254,34 +253,9 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
             issues.push(issue);
             continue;
         }
-        let at = match Timestamp::parse_rfc3339(&scan.scanned_at) {
-            Ok(at) => at,
-            Err(error) => {
-                issues.push(Issue::new(format!("/scans/{n}/scanned_at"), error.to_string()));
-                continue;
-            }
-        };
-        match identify(&call, &venue, &scan.ticket).await? {
-            ScannedCode::Ticket(ticket) => {
-                let admit = Admit {
-                    ticket,
-                    gate: scan.gate,
-                    device: scan.device,
-                    device_seq: scan.device_seq,
-                    direction: scan.direction.into(),
-                };
-                let (let_in, scanned_at) = (scan.let_in, Some(at));
-                scans.push((
-                    n,
-                    GateScan {
-                        admit,
-                        checkpoint,
-                        let_in,
-                        scanned_at,
-                    },
-                ));
-            }
-            ScannedCode::Invalid(reason) => rejected.push((n, reason, scan)),
+        match Timestamp::parse_rfc3339(&scan.scanned_at) {
+            Ok(at) => scans.push((n, scan, checkpoint, at)),
+            Err(error) => issues.push(Issue::new(format!("/scans/{n}/scanned_at"), error.to_string())),
         }
     }
     if !issues.is_empty() {
@@ -294,10 +268,16 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
     }
     // Tickets come first, so that they are stored even if the issuer of a pass does not answer.
     let (map, mut results) = (call.shard_map()?, Results::default());
-    let (tickets, passes) = scans
+    let (foreign, own) = scans
+        .into_iter()
+        .partition(|(_, scan, ..)| claims_foreign_pass(&map, &venue, &scan.ticket));
+    let mut rejected = Vec::new();
+    let (tickets, mut passes) = identify_all(&call, &venue, own, &mut rejected)
+        .await?
         .into_iter()
         .partition(|(_, scan)| issuer_of(&map, &venue, scan.admit.ticket).is_none());
     let mut applied = merge_tickets(&call, venue.number, tickets, &mut results).await?;
+    passes.extend(identify_all(&call, &venue, foreign, &mut rejected).await?);
     if !passes.is_empty() {
         let tickets = Box::pin(pass_scans::merge(&call, &venue, passes, &mut results)).await?;
         // Also without scans, for a commit token that covers the passes.
@@ -321,6 +301,39 @@ pub(crate) async fn batch(call: Call, bytes: Bytes) -> Result<Response, Problem>
         conflicts,
     };
     Ok(applied.with_commit_headers(json(StatusCode::OK, &body)))
+}
+
+/// Identifies the tickets of a batch's scans, each with its index. Scans whose code is forged or unreadable are not
+/// stored; they go to `rejected` with the reason.
+async fn identify_all(
+    call: &Call,
+    venue: &VenueInfo,
+    sent: Vec<(usize, OfflineScan, Checkpoint, Timestamp)>,
+    rejected: &mut Vec<(usize, &'static str, OfflineScan)>,
+) -> Result<Vec<(usize, GateScan)>, Problem> {
+    let mut scans = Vec::with_capacity(sent.len());
+    for (n, scan, checkpoint, at) in sent {
+        match identify(call, venue, &scan.ticket).await? {
+            ScannedCode::Ticket(ticket) => {
+                let admit = Admit {
+                    ticket,
+                    gate: scan.gate,
+                    device: scan.device,
+                    device_seq: scan.device_seq,
+                    direction: scan.direction.into(),
+                };
+                let scan = GateScan {
+                    admit,
+                    checkpoint,
+                    let_in: scan.let_in,
+                    scanned_at: Some(at),
+                };
+                scans.push((n, scan));
+            }
+            ScannedCode::Invalid(reason) => rejected.push((n, reason, scan)),
+        }
+    }
+    Ok(scans)
 }
 
 /// Annul a scan, because the visitor did not pass the gate.

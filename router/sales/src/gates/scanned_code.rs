@@ -10,7 +10,7 @@ use rotunda_booking::ticket_key::{self, CODE, Claims, PAYLOAD, PREFIX};
 use rotunda_front::call::Call;
 use rotunda_front::folded_text::typed_code;
 use rotunda_front::problem::Problem;
-use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::shard_map::{ShardMap, VenueInfo};
 
 use crate::passes::issuer_of;
 
@@ -82,6 +82,14 @@ pub async fn identify(call: &Call, venue: &VenueInfo, text: &str) -> Result<Scan
         (true, None) => "unreadable",
         (false, _) => "keyboard_layout",
     }))
+}
+
+/// Whether a code claims to be a pass of another venue, so that [`identify`] needs that venue's shard.
+pub(super) fn claims_foreign_pass(map: &ShardMap, venue: &VenueInfo, text: &str) -> bool {
+    let mut layouts = [("", "")].into_iter().chain(KEYBOARDS);
+    let payload = layouts.find_map(|(typed, meant)| retyped(text.trim(), typed, meant));
+    let claims = payload.and_then(|payload| Claims::read(&payload).ok());
+    claims.is_some_and(|Claims { ticket, .. }| ticket.venue != venue.number && issuer_of(map, venue, ticket).is_some())
 }
 
 /// The payload of a code after replacing each character in `typed` by its counterpart in `meant`. The prefix is the

@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::passes::{GateEdition, MAX_LISTED, PassAnswer, PassQuery};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::ServiceDay;
 use rotunda_front::call::Call;
 use rotunda_front::problem::Problem;
+use rotunda_front::venue_clock::day_start;
 use rotunda_protocol::shard_map::VenueInfo;
 use rotunda_protocol::version::RULES_V4;
 use serde::Serialize;
@@ -29,6 +31,11 @@ pub(crate) struct GatePasses {
     issuers: Vec<PassIssuer>,
     /// Numbers of the venues whose shard did not answer. A gate keeps what its previous bundle says about them.
     missing: Vec<u32>,
+    /// The service days that begin after midnight, from `from` to the day after `to`, each with the minute of local time
+    /// at which it begins. An earlier scan counts for the day before. Missing if there are none.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(required = false)]
+    day_starts: BTreeMap<String, u16>,
 }
 
 /// A venue that sells passes.
@@ -116,7 +123,13 @@ impl PassEdition {
 }
 
 /// The passes that may admit at `venue` on `from` or later; `None` if there are none. The caller has checked the token.
-pub(crate) async fn read(call: &Call, venue: &VenueInfo, from: ServiceDay) -> Result<Option<GatePasses>, Problem> {
+pub(crate) async fn read(
+    call: &Call,
+    venue: &VenueInfo,
+    definition: &VenueDefinition,
+    from: ServiceDay,
+    to: ServiceDay,
+) -> Result<Option<GatePasses>, Problem> {
     let map = call.shard_map()?;
     if map.cluster_version() < RULES_V4 {
         return Ok(None);
@@ -183,5 +196,14 @@ pub(crate) async fn read(call: &Call, venue: &VenueInfo, from: ServiceDay) -> Re
             editions,
         });
     }
-    Ok((!issuers.is_empty() || !missing.is_empty()).then_some(GatePasses { issuers, missing }))
+    let day_starts = (from.0..=to.0 + 1)
+        .map(ServiceDay)
+        .map(|day| (day.to_string(), day_start(definition, day)))
+        .filter(|(_, minute)| *minute > 0)
+        .collect();
+    Ok((!issuers.is_empty() || !missing.is_empty()).then_some(GatePasses {
+        issuers,
+        missing,
+        day_starts,
+    }))
 }

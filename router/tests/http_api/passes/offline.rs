@@ -9,7 +9,7 @@ use rotunda_booking::ticket_key;
 use rotunda_front::backend::Backend;
 use serde_json::{Value, json};
 
-use super::{City, DAY, ok, text, verdict};
+use super::{COUNTER, City, DAY, ok, text, verdict};
 use crate::fake_cluster::Fault;
 
 impl City {
@@ -25,7 +25,9 @@ impl City {
     }
 
     async fn bundle(&self, venue: &str, day: &str) -> Value {
-        self.get(&format!("/v1/venues/{venue}/gate-bundle?from={day}")).await["passes"].take()
+        self.get(&format!("/v1/venues/{venue}/gate-bundle?from={day}&passes=true"))
+            .await["passes"]
+            .take()
     }
 }
 
@@ -178,4 +180,41 @@ async fn full_bundle_leaves_out_the_oldest_sales_and_says_so() {
         (daily.listed.len(), daily.complete_from),
         (3, "2026-11-24".parse().ok())
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn upload_stores_its_tickets_before_it_needs_the_issuer() {
+    let city = City::new().await;
+    let pass = city.buy("daily").await;
+    let line = json!({ "slot": "show@2026-11-22T20:00+09:00", "unit": "adult", "quantity": 1 });
+    let held = ok(city
+        .post("/v1/bookings", &json!({ "venue": "south", "lines": [line] }))
+        .await);
+    let confirm = format!("/v1/bookings/{}/confirm", text(&held["id"]));
+    let ticket = json!({ "id": ok(city.post(&confirm, &Value::Null).await)["tickets"][0]["id"] });
+    city.router.cluster.advance(60);
+    let scans = [city.offline(&pass, 22), city.offline(&ticket, 22)];
+    city.router.cluster.inject_fault(Fault::Healthy);
+    city.router.cluster.inject_fault(Fault::Unavailable);
+    let batch = json!({ "venue": "south", "scans": scans });
+    assert_eq!(city.post("/v1/admissions/batch", &batch).await.status, 503);
+    assert_eq!(city.inside("south").await, 1);
+    assert_eq!(verdicts(&city.upload("south", &scans).await["scans"]), ["accepted"; 2]);
+}
+
+#[tokio::test]
+async fn bundle_has_passes_and_their_days_only_on_request() {
+    let city = City::new().await;
+    let path = "/v1/venues/south/gate-bundle?from=2026-11-22";
+    assert!(city.get(path).await["passes"].is_null());
+    let wrong = format!("{path}&passes=all");
+    assert_eq!(
+        city.send(COUNTER, "GET", &wrong, &Value::Null).await.code(),
+        "invalid_parameter"
+    );
+    assert_eq!(
+        city.bundle("south", "2026-11-22").await["day_starts"],
+        json!({ "2026-11-22": 120, "2026-11-23": 120 })
+    );
+    assert!(city.bundle("north", "2026-11-22").await["day_starts"].is_null());
 }

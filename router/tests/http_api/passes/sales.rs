@@ -93,7 +93,9 @@ async fn pass_survives_an_exchange_and_a_new_catalogue() {
     ok(city
         .import(&MUSEUMS.replace("venues: [north, south], days: 3", "venues: [east]"))
         .await);
-    let bundle = city.get("/v1/venues/south/gate-bundle?from=2026-11-22").await;
+    let bundle = city
+        .get("/v1/venues/south/gate-bundle?from=2026-11-22&passes=true")
+        .await;
     assert_eq!(
         bundle["passes"]["issuers"][0]["editions"].as_array().unwrap().len(),
         1,

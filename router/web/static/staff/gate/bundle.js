@@ -16,7 +16,7 @@ export const fromHex = (text) => Uint8Array.from(text.match(/../g) ?? [], (hex) 
  */
 export async function fetchBundle(venue, day, previous) {
   const shifted = (/** @type {number} */ days) => new Date(Date.parse(day) + days * DAY_MS).toISOString().slice(0, 10);
-  const path = `/v1/venues/${venue}/gate-bundle?from=${shifted(-1)}&to=${shifted(2)}`;
+  const path = `/v1/venues/${venue}/gate-bundle?from=${shifted(-1)}&to=${shifted(2)}&passes=true`;
   /** @type {import('./types.js').BundleResponse} */
   const { text, ...details } = await request('GET', path);
   const bundle = { ...details, venueNumber: -1, fetchedAt: now(), keys: new Map(), voided: new Set() };

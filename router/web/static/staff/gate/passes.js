@@ -18,6 +18,17 @@ export const issuerOf = (claims, bundle) =>
   bundle?.passes?.issuers?.find(({ number }) => number === claims.venueNumber);
 
 /**
+ * The hours after midnight of a late opening belong to the day before.
+ * @param {number} at
+ * @param {Bundle} bundle
+ */
+function serviceDay(at, bundle) {
+  const local = localTime(at, bundle.time_zone);
+  const startMinute = bundle.passes?.day_starts?.[new Date(local).toISOString().slice(0, 10)] ?? 0;
+  return Math.floor((local - startMinute * 60_000) / DAY_MS) * DAY_MS;
+}
+
+/**
  * @param {{ claims: Claims, refusal: Reading['refusal'] }} reading
  * @param {Attempt} scan
  * @param {Scan[]} earlier This phone's scans of the pass, oldest first.
@@ -25,7 +36,7 @@ export const issuerOf = (claims, bundle) =>
  * @returns {Outcome}
  */
 export function judgePass({ claims, refusal }, scan, earlier, bundle) {
-  const dayOf = (/** @type {number} */ at) => Math.floor(localTime(at, bundle.time_zone) / DAY_MS) * DAY_MS;
+  const dayOf = (/** @type {number} */ at) => serviceDay(at, bundle);
   const [sold, today] = [claims.from, dayOf(scan.at)];
   const edition = issuerOf(claims, bundle)?.editions.find(({ edition }) => edition === claims.edition);
   const unit = edition && unitOfPass(edition);

@@ -9,7 +9,7 @@ import { signal } from './sounds.js';
 import { direction, state, update, venue } from './state.js';
 import { addScan, changeScans } from './store.js';
 import { goOffline, refreshUnsent, scanBody, sync } from './sync.js';
-import { readCode } from './ticket-code.js';
+import { mayBePass, readCode } from './ticket-code.js';
 import { hasPassed, judgeOffline, outcomeOnline, shouldUpload } from './verdict.js';
 
 const CHECK_TIMEOUT_MS = 1_500;
@@ -138,7 +138,8 @@ async function checkOnline(scan) {
       Object.assign(checked, { outcome: { verdict: 'used' }, todo: undefined });
     } else if ((scan.products || scan.door) && (code === 'invalid_body' || code === 'nodes_behind')) {
       Object.assign(checked, { outcome: { verdict: 'setup' }, todo: undefined });
-    } else {
+    } else if (!mayBePass(scan.ticket)) {
+      // For a pass, only its issuer may be down. The sync that follows finds out.
       goOffline(error);
     }
   }

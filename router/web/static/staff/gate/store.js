@@ -90,11 +90,9 @@ export const changeScans = (targets, change) =>
 /**
  * @param {'ticket' | 'todo' | 'at'} index
  * @param {IDBValidKey | IDBKeyRange} range Of `[venue, value]`.
- * @param {number} [limit]
  * @returns {Promise<Scan[]>}
  */
-export const findScans = (index, range, limit) =>
-  transact('readonly', (scans) => result(scans.index(index).getAll(range, limit)));
+export const findScans = (index, range) => transact('readonly', (scans) => result(scans.index(index).getAll(range)));
 
 /** @param {string} venue */
 export const countUnsent = (venue) =>

@@ -9,6 +9,7 @@ import { DAY_MS, fetchBundle } from './bundle.js';
 import { adjustClock, now } from './clock.js';
 import { changes, isFull, state, update, venue } from './state.js';
 import * as store from './store.js';
+import { mayBePass } from './ticket-code.js';
 import { hasPassed } from './verdict.js';
 
 const INTERVAL_MS = 30_000;
@@ -16,6 +17,8 @@ const INTERVAL_MS = 30_000;
 const SHORT_INTERVAL_MS = 5_000;
 const BUNDLE_INTERVAL_MS = 300_000;
 const BATCH_SIZE = 100;
+/** Statuses of an outage; 0 stands for no response. */
+const TRANSIENT = [0, 429, 502, 503, 504];
 /** An online check that began longer ago belongs to a page that was closed. */
 const ABANDONED_MS = 20_000;
 
@@ -75,13 +78,18 @@ async function exchange() {
   const { day } = await fetchOccupancy();
   if (!state.online) bundleDueAt = 0;
   // The bundle does not wait for the scans: neither failure should prevent the other request.
-  for (const part of await Promise.allSettled([sendScans(), refreshBundle(day)])) {
+  for (const part of await Promise.allSettled([sendScans('tickets'), refreshBundle(day)])) {
     if (part.status === 'fulfilled') continue;
-    if (hasStatus(part.reason, 0, 401, 403, 429, 502, 503, 504)) throw part.reason;
+    if (hasStatus(part.reason, 401, 403, ...TRANSIENT)) throw part.reason;
     // Online checks still work, for example at a venue that has no key for a bundle.
     console.error(part.reason);
   }
   update({ online: true, sessionEnded: false });
+  // A pass also needs the shard of its issuer, whose outage must not keep the gate offline for tickets.
+  await sendScans('passes').catch((error) => {
+    if (hasStatus(error, 401, 403)) throw error;
+    if (!hasStatus(error, ...TRANSIENT)) console.error(error);
+  });
 }
 
 async function fetchOccupancy() {
@@ -105,18 +113,22 @@ async function refreshBundle(day) {
 /**
  * Leaves out scans that are being checked online: an upload that overtook the check would bypass the building's limit.
  * @param {'upload' | 'annul'} todo
+ * @param {'tickets' | 'passes'} kind
  */
-async function dueScans(todo) {
-  const scans = await store.findScans('todo', [venue, todo], BATCH_SIZE);
-  return scans.filter(({ checkingSince = -Infinity }) => Math.abs(Date.now() - checkingSince) > ABANDONED_MS);
+async function dueScans(todo, kind) {
+  return (await store.findScans('todo', [venue, todo]))
+    .filter(({ ticket }) => mayBePass(ticket) === (kind === 'passes'))
+    .filter(({ checkingSince = -Infinity }) => Math.abs(Date.now() - checkingSince) > ABANDONED_MS)
+    .slice(0, BATCH_SIZE);
 }
 
-async function sendScans() {
+/** @param {'tickets' | 'passes'} kind */
+async function sendScans(kind) {
   let hasSent = false;
   for (;;) {
-    const annulments = await dueScans('annul');
+    const annulments = await dueScans('annul', kind);
     for (const scan of annulments) await annul(scan);
-    const uploads = await dueScans('upload');
+    const uploads = await dueScans('upload', kind);
     if (uploads.length > 0) await upload(uploads);
     else if (annulments.length === 0) break;
     hasSent = true;

@@ -23,6 +23,9 @@ const KEYBOARDS = [
 /** @param {string} text In capitals. */
 const withoutLookalikes = (text) => text.replace(/[IL]/g, '1').replace(/O/g, '0');
 
+/** Whether a ticket id's number, which begins at its 17th character, is 0xf000 or more, as that of a pass is. */
+export const mayBePass = (/** @type {string} */ ticket) => /^.{16}[YZ]/.test(ticket);
+
 /**
  * @param {string} body A code without its prefix.
  * @returns {Claims | undefined}

@@ -67,6 +67,8 @@ export interface BundleResponse {
     issuers?: { number: number; keys: { key: number; public: string }[]; editions: Edition[] }[];
     /** Numbers of the venues whose passes the server could not read. */
     missing?: number[];
+    /** For each service day that begins after midnight: the minute at which it begins. */
+    day_starts?: Record<string, number>;
   };
 }
 
