@@ -134,6 +134,11 @@ pub fn without_rust_types(detail: &str) -> String {
         .replace("expected struct Hold", "expected a booking")
 }
 
+/// Escapes a key as a segment of a JSON pointer (RFC 6901).
+pub fn pointer_segment(key: &str) -> String {
+    key.replace('~', "~0").replace('/', "~1")
+}
+
 /// The path as a JSON pointer (RFC 6901).
 pub fn pointer(path: &Path) -> String {
     let mut pointer = String::new();
@@ -145,7 +150,7 @@ pub fn pointer(path: &Path) -> String {
             }
             Segment::Map { key } | Segment::Enum { variant: key } => {
                 pointer.push('/');
-                pointer.push_str(&key.replace('~', "~0").replace('/', "~1"));
+                pointer.push_str(&pointer_segment(key));
             }
             Segment::Unknown => {}
         }

@@ -421,6 +421,13 @@ impl Call {
         known.map_err(|error| self.query_problem(error))
     }
 
+    /// Like [`Call::catalogue`], for a venue that a booking or order names.
+    pub async fn catalogue_of(&self, venue: VenueNo) -> Result<Option<Arc<CachedCatalogue>>, Problem> {
+        let venue = self.shard_map()?.venue_no(venue).cloned();
+        let unknown = || unavailable("This router does not know a museum yet. Send the request again.");
+        self.catalogue(&venue.ok_or_else(unknown)?).await
+    }
+
     /// Like [`Call::command_problem`], for queries: they change nothing, so their outcome is never in doubt.
     pub fn query_problem(&self, error: ClientError) -> Problem {
         match error {

@@ -58,7 +58,7 @@ struct Part {
 }
 
 impl Part {
-    /// Does not check the token's venues: a caller who may see an order may see all its bookings.
+    /// Does not check the token's venues; see [`permitted_bookings`].
     async fn read(call: &Call, booking: BookingId) -> Result<Self, Problem> {
         call.needs_for(FEATURE, RULES_V4)?;
         Ok(Self {
@@ -67,23 +67,29 @@ impl Part {
             answers: Answers::default(),
         })
     }
-
-    async fn replace(&self, call: &Call, sealed: Option<Contact>) -> Result<(), Problem> {
-        let (booking, revision) = (self.view.booking.id, self.view.revision);
-        let change = AnswersCommand::Replace {
-            booking,
-            revision,
-            sealed,
-        };
-        call.apply_authorized(&command(booking.venue, change), "")
-            .await
-            .map(drop)
-    }
 }
 
-/// A booking or an order that the caller may see.
+async fn replace(call: &Call, view: &AnswersView, sealed: Option<Contact>) -> Result<(), Problem> {
+    let (booking, revision) = (view.booking.id, view.revision);
+    let change = AnswersCommand::Replace {
+        booking,
+        revision,
+        sealed,
+    };
+    call.apply_authorized(&command(booking.venue, change), "")
+        .await
+        .map(drop)
+}
+
+/// The bookings of an order whose answers the caller may read and change. Staff get none of another network.
+fn permitted_bookings(call: &Call, order: &OrderView) -> Vec<BookingId> {
+    let legs = (0..).zip(order.order.legs.iter().map_while(|leg| leg.booking));
+    let permitted = legs.filter(|(leg, _)| orders::must_be_of_own_network(call, order, *leg).is_ok());
+    permitted.map(|(_, booking)| booking).collect()
+}
+
+/// A booking, or the legs of an order, that the caller may see.
 struct Sale {
-    order: Option<OrderView>,
     parts: Vec<Part>,
 }
 
@@ -92,22 +98,16 @@ impl Sale {
         let [venue] = call.parameters(["venue"])?;
         let booking = reference::find_id(call, text, venue.as_deref()).await?;
         let parts = vec![Part::read(call, booking).await?];
-        Ok(Self { order: None, parts })
+        Ok(Self { parts })
     }
 
     async fn find_order(call: &Call, text: &str) -> Result<Self, Problem> {
         let [venue] = call.parameters(["venue"])?;
-        Self::of_order(call, orders::find(call, text, venue.as_deref()).await?).await
-    }
-
-    async fn of_order(call: &Call, order: OrderView) -> Result<Self, Problem> {
-        let bookings = order.order.legs.iter().map_while(|leg| leg.booking);
+        let order = orders::find(call, text, venue.as_deref()).await?;
+        let bookings = permitted_bookings(call, &order).into_iter();
         let reads: Vec<_> = bookings.map(|booking| Part::read(call, booking)).collect();
         let parts = try_join_all(reads).await?;
-        Ok(Self {
-            order: Some(order),
-            parts,
-        })
+        Ok(Self { parts })
     }
 
     fn open(mut self, call: &Call) -> Result<Self, Problem> {
@@ -121,13 +121,10 @@ impl Sale {
     async fn set(mut self, call: &Call, filled: &FilledForms) -> Result<Self, Problem> {
         let wanted = filled.checked(&self.parts, call.caller.role().is_staff())?;
         let mut changes = Vec::new();
-        for ((leg, part), answers) in (0u16..).zip(&mut self.parts).zip(wanted) {
+        for ((index, part), answers) in self.parts.iter_mut().enumerate().zip(wanted) {
             // A repeated request succeeds also after the sale.
             if answers != part.answers {
-                if let Some(order) = &self.order {
-                    orders::must_be_of_own_network(call, order, leg)?;
-                }
-                changes.push((usize::from(leg), seal(call, &answers)?));
+                changes.push((index, seal(call, &answers)?));
                 part.answers = answers;
             }
         }
@@ -138,8 +135,8 @@ impl Sale {
             );
             return Err(Problem::new(Code::TooLarge, detail).issue("/forms", "too long together"));
         }
-        for (leg, sealed) in changes {
-            self.parts[leg].replace(call, sealed).await?;
+        for (index, sealed) in changes {
+            replace(call, &self.parts[index].view, sealed).await?;
         }
         Ok(self)
     }
@@ -148,7 +145,7 @@ impl Sale {
     async fn erase(self, call: &Call) -> Result<Self, Problem> {
         for part in &self.parts {
             if part.view.sealed.is_some() {
-                part.replace(call, None).await?;
+                replace(call, &part.view, None).await?;
             }
         }
         Ok(self)
@@ -187,8 +184,7 @@ async fn read(call: &Call, venue: VenueNo, query: AnswersQuery) -> Result<Answer
 
 async fn definition(call: &Call, venue: VenueNo) -> Result<Arc<VenueDefinition>, Problem> {
     let unknown = || unavailable("This router does not know a museum yet. Send the request again.");
-    let venue = call.shard_map()?.venue_no(venue).cloned().ok_or_else(unknown)?;
-    Ok(call.catalogue(&venue).await?.ok_or_else(unknown)?.definition.clone())
+    Ok(call.catalogue_of(venue).await?.ok_or_else(unknown)?.definition.clone())
 }
 
 fn no_keys() -> Problem {
@@ -219,7 +215,12 @@ pub fn open(call: &Call, view: &AnswersView) -> Result<Answers, Problem> {
 /// Erases the names and answers at all museums of an order that the caller may change.
 pub(crate) async fn erase_with_contact(call: &Call, order: &OrderView) -> Result<(), Problem> {
     if call.needs(RULES_V4).is_ok() {
-        Sale::of_order(call, order.clone()).await?.erase(call).await?;
+        for booking in permitted_bookings(call, order) {
+            let view = read(call, booking.venue, AnswersQuery::Booking(booking)).await?;
+            if view.sealed.is_some() {
+                replace(call, &view, None).await?;
+            }
+        }
     }
     Ok(())
 }

@@ -11,11 +11,12 @@ pub(crate) mod payment;
 mod rebook;
 pub mod reference;
 pub(crate) mod terms;
+pub(crate) mod unpaid;
 
 use axum::body::Bytes;
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt as _;
-use http::header::{LOCATION, RETRY_AFTER};
+use http::header::LOCATION;
 use http::{HeaderValue, StatusCode};
 use rotunda_booking::command::{Channel, Command, HoldRequest, LineRequest, Operation};
 use rotunda_booking::goods::FIRST_LINE;
@@ -23,12 +24,10 @@ use rotunda_booking::ids::{BookingId, SlotRef};
 use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::{Outcome, RefusalCode};
 use rotunda_booking::query::{Answer, Query};
-use rotunda_front::access::{self, RouteClass};
+use rotunda_front::access;
 use rotunda_front::body;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, no_store, query_response, raw_json};
 use rotunda_front::idempotency::{Fingerprint, Key};
-use rotunda_front::limits::unpaid_holds::TooMany;
-use rotunda_front::metrics::QuotaKind;
 use rotunda_front::problem::{Code, Issue, Problem};
 use rotunda_front::routes::Routes;
 use rotunda_front::sale_route::SaleHandlers;
@@ -42,7 +41,7 @@ use self::overrule::Overruling;
 use self::payment::{Payment, is_on_account, payment_of, sale_payment_of};
 use crate::catalogue::goods::{self, NamedAmount, WantedGood};
 use crate::channels;
-use crate::views::{Booking, ChannelName, channel_label};
+use crate::views::{Booking, ChannelName};
 
 /// Adds the routes of this module.
 pub(crate) fn routes(routes: Routes) -> Routes {
@@ -187,11 +186,12 @@ pub(crate) async fn hold(call: Call, bytes: Bytes) -> Result<Response, Problem> 
         false => Box::pin(channels::of_unproven_kiosk(&call, vec![&venue])).await?,
     };
     let command_key = key.command(&call.caller, "hold", venue.number);
-    let places = lines.iter().map(|line| u64::from(line.quantity)).sum();
+    let items = match &extras {
+        Some(extras) => Box::pin(unpaid::items(&call, venue.number, &extras.goods)).await?,
+        None => 0,
+    };
+    unpaid::count(&call, command_key, &lines, items)?;
     let unpaid_holds = &call.state.unpaid_holds;
-    unpaid_holds
-        .add(&call.caller, command_key, places)
-        .map_err(|too_many| too_many_held_places(&call, &too_many))?;
     let command = Command {
         key: Some(command_key),
         // The response contains the booking's id, which gives access to the booking. So a key that could be guessed is
@@ -241,18 +241,6 @@ pub(crate) fn explain_reused_key(call: &Call, key: &Key, problem: Problem) -> Pr
         .issue("Idempotency-Key:", "already used, and not a random UUID"),
         _ => problem,
     }
-}
-
-pub(crate) fn too_many_held_places(call: &Call, too_many: &TooMany) -> Problem {
-    call.state
-        .metrics
-        .rate_limited(QuotaKind::Held, call.caller.role(), RouteClass::Hold);
-    let TooMany { held, limit } = too_many;
-    let detail = format!(
-        "Your network address holds {held} unpaid places; the limit is {limit}. Confirm or release your holds, or try \
-         again later. Nothing was changed."
-    );
-    Problem::new(Code::RateLimited, detail).header(RETRY_AFTER, HeaderValue::from_static("10"))
 }
 
 /// Get a booking.
@@ -481,7 +469,7 @@ async fn apply_to_booking(
         let tickets = (view.tickets.len() + view.passes().count()) as u64;
         call.state
             .metrics
-            .tickets_issued(&view.venue, channel_label(view.channel), tickets);
+            .tickets_issued(&view.venue, view.channel.as_str(), tickets);
     }
     let response = applied.with_commit_headers(raw_json(success, json::write(view)));
     Ok((no_store(response), view.id))

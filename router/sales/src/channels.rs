@@ -5,6 +5,7 @@ use rotunda_booking::command::{Channel, Role};
 use rotunda_front::call::Call;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_protocol::shard_map::VenueInfo;
+use rotunda_protocol::version::RULES_V4;
 
 /// Whether the rules of a channel apply to a caller who names it.
 pub(crate) fn is_permitted(call: &Call, channel: Channel) -> bool {
@@ -35,6 +36,9 @@ pub(crate) fn check(call: &Call, channel: Channel) -> Result<(), Problem> {
 /// The channel of a sale at these venues whose caller names `kiosk` without a kiosk's token. It is `web`, unless the
 /// name only matters to reports.
 pub(crate) async fn of_unproven_kiosk(call: &Call, venues: Vec<&VenueInfo>) -> Result<Channel, Problem> {
+    if call.shard_map()?.cluster_version() < RULES_V4 {
+        return Ok(Channel::Kiosk);
+    }
     for venue in venues {
         let catalogue = call.catalogue(venue).await?;
         if !catalogue.is_some_and(|known| known.definition.treats_like_web(Channel::Kiosk)) {

@@ -90,11 +90,6 @@ impl From<Channel> for ChannelName {
     }
 }
 
-/// The channel as JSON and metrics labels have it.
-pub const fn channel_label(channel: Channel) -> &'static str {
-    channel.as_str()
-}
-
 /// The state of a booking.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]

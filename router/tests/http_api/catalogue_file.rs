@@ -66,7 +66,7 @@ fn manual_names_every_field() {
 
 #[tokio::test]
 async fn each_mistake_has_its_line_and_remedy_alone_and_among_the_others() {
-    let child = "          - { id: child, type: CHILD, price: 0, max_age: 12 }\n";
+    let child = "          - { id: child, name: \"L'enfant:\u{a0}petit\", type: CHILD, price: 0, max_age: 12 }\n";
     let file = examples().remove(0).replace("EUR", "GBP") + child;
     let mistakes = [
         ("network: {", "network:\u{a0}{", "no-break space (U+00A0)"),
@@ -172,5 +172,20 @@ async fn wrong_rules_are_refused_with_a_remedy() {
         };
         assert_eq!(error["line"], file.lines().count() + 1, "{error}");
         assert!(error["detail"].as_str().unwrap().contains(remedy), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn questions_with_one_id_agree_in_kind_and_per() {
+    for (question, status) in [
+        ("per: ticket", 200),
+        ("per: order", 422),
+        ("per: ticket, kind: yes_no", 422),
+    ] {
+        let garden = format!("name: Garden, questions: [{{ id: needs, label: Needs, {question} }}],");
+        let (_, answer) = import(include_str!("answers/museums.yaml").replace("name: Garden,", &garden)).await;
+        assert_eq!(answer.status, status, "{question}");
+        let pointer = (status == 422).then_some("/venues/0/products/1/questions/1/id");
+        assert_eq!(answer.json()["errors"][0]["pointer"].as_str(), pointer);
     }
 }

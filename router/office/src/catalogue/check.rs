@@ -1,6 +1,10 @@
 //! Turns an edited venue into a definition, with the validation of an import and the checks that only an edit needs.
 
-use rotunda_booking::catalogue::{self, BundleDefinition, NetworkDescription, ProductDefinition, VenueDefinition};
+use std::collections::BTreeMap;
+
+use rotunda_booking::catalogue::{
+    self, BundleDefinition, NetworkDefinition, NetworkDescription, ProductDefinition, VenueDefinition,
+};
 use rotunda_booking::command::Role;
 use rotunda_front::body::{pointer, without_rust_types};
 use rotunda_front::call::Call;
@@ -89,7 +93,7 @@ pub(super) fn definition(
         invalid(Code::InvalidBody, vec![issue(&pointer(error.path()), detail)])
     })?;
     texts::normalize(&mut description);
-    let network = catalogue::validate(&description).map_err(|problems| {
+    let network = validate(&description).map_err(|problems| {
         let issues = problems
             .into_iter()
             .map(|problem| issue(&problem.pointer, problem.detail));
@@ -105,6 +109,27 @@ pub(super) fn definition(
     after.checkout.bundles.clone_from(&before.checkout.bundles);
     check_bundles(before, &after)?;
     Ok(after)
+}
+
+/// Validates a file. Questions with one id in a venue are asked once, so they must also agree in `kind` and `per`. Their
+/// options may differ, because a manager edits one product at a time.
+pub(super) fn validate(file: &NetworkDescription) -> Result<NetworkDefinition, Vec<Issue>> {
+    let issue = |found: catalogue::Problem| Issue::new(found.pointer, found.detail);
+    let network = catalogue::validate(file).map_err(|all| Vec::from_iter(all.into_iter().map(issue)))?;
+    let mut issues = Vec::new();
+    for (v, venue) in network.venues.iter().enumerate() {
+        let mut known = BTreeMap::new();
+        for (p, product) in venue.products.iter().enumerate() {
+            for (q, question) in product.form.questions.iter().enumerate() {
+                let (first, owner) = *known.entry(&question.slug).or_insert((question, &product.slug));
+                if (first.kind, first.per) != (question.kind, question.per) {
+                    let detail = format!("`{owner}` has this question with another `kind` or `per`; use another id");
+                    issues.push(Issue::new(format!("/venues/{v}/products/{p}/questions/{q}/id"), detail));
+                }
+            }
+        }
+    }
+    if issues.is_empty() { Ok(network) } else { Err(issues) }
 }
 
 pub(super) fn invalid(code: Code, issues: Vec<Issue>) -> Problem {

@@ -8,7 +8,6 @@ use rotunda_booking::invoices::DocumentKind;
 use rotunda_front::call::{Call, PathParams, invalid_parameter, json, no_store};
 use rotunda_front::paging;
 use rotunda_front::problem::Problem;
-use rotunda_sales::views::channel_label;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -142,7 +141,7 @@ fn write_rows(file: &mut String, call: &Call, issued: &Issued<'_>, payments: &[P
         document.corrects.as_ref().map_or("", |invoice| &invoice.number),
         &issued.reference(),
         issued.order.as_deref().unwrap_or_default(),
-        channel_label(document.channel),
+        document.channel.as_str(),
     ];
     let mut row = |cells: [&str; 11]| csv_row(file, &[&head[..], &cells, &[&venue.currency]].concat());
     let mut wording = Wording::of(&call.headers, venue);

@@ -15,7 +15,7 @@ use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 use rotunda_protocol::version::RULES_V4;
 use rotunda_sales::catalogue::venues::venue_catalogue;
-use rotunda_sales::views::{AsOf, ChannelName, Money, channel_label};
+use rotunda_sales::views::{AsOf, ChannelName, Money};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -272,7 +272,7 @@ pub(super) async fn channels_report(call: &Call, request: &ReportRequest) -> Res
     request.answer(&sold.as_of, &report, |table| {
         table.row_with(&[&["channel"], &SUM_COLUMNS[..]].concat(), &DECIMAL_COLUMNS);
         for (channel, sums) in &channels {
-            put_row(table, &[channel_label(*channel)], sums, &sold);
+            put_row(table, &[channel.as_str()], sums, &sold);
         }
     })
 }

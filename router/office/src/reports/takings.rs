@@ -10,7 +10,7 @@ use rotunda_front::call::{Call, invalid_parameter};
 use rotunda_front::problem::Problem;
 use rotunda_front::venue_clock::{HOUR, VenueClock, unknown_zone};
 use rotunda_sales::catalogue::venues::venue_catalogue;
-use rotunda_sales::views::{AsOf, ChannelName, Money, channel_label};
+use rotunda_sales::views::{AsOf, ChannelName, Money};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -222,7 +222,7 @@ fn amounts(takings: &Takings) -> impl Iterator<Item = (&'static str, i64)> + use
     ];
     let channels = CHANNELS.map(|channel| {
         let sold = takings.channels.iter().find(|(known, _)| *known == channel);
-        (channel_label(channel), sold.map_or(0, |(_, sold)| sold.amount))
+        (channel.as_str(), sold.map_or(0, |(_, sold)| sold.amount))
     });
     let methods = paid_by(takings, METHODS).chain(paid_by(takings, LATER_METHODS));
     sums.into_iter().chain(channels).chain(methods)

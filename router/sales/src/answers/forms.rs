@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Part;
+use crate::catalogue::rules::QuestionOption;
 
 /// An answer: `true` or `false` for the kind `yes_no`, otherwise a text.
 #[derive(Deserialize, Serialize, ToSchema)]
@@ -96,19 +97,10 @@ pub(crate) struct AskedQuestion<'a> {
     pub(super) required: bool,
     /// The options of a choice.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) options: Vec<AskedOption<'a>>,
+    pub(super) options: Vec<QuestionOption<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     value: Option<AnswerValue>,
-}
-
-/// An option of a choice.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct AskedOption<'a> {
-    /// The text that an answer sends.
-    pub(super) value: &'a str,
-    /// The option in the caller's language.
-    label: &'a str,
 }
 
 fn kind_name<S: serde::Serializer>(kind: &QuestionKind, serializer: S) -> Result<S::Ok, S::Error> {
@@ -188,7 +180,7 @@ impl Part {
 impl<'a> AskedQuestion<'a> {
     fn new(question: &'a Question, language: &'a str, localizer: &mut Localizer) -> Self {
         let texts = localizer.texts(language, &question.label, &question.texts);
-        let options = question.options.iter().map(|(value, texts)| AskedOption {
+        let options = question.options.iter().map(|(value, texts)| QuestionOption {
             value,
             label: localizer.name(language, value, texts),
         });
@@ -226,7 +218,7 @@ impl<'a> AskedQuestion<'a> {
             (Value::YesNo(_), _) => (self.kind, self.options) = (QuestionKind::YesNo, Vec::new()),
             (Value::Text(_), QuestionKind::YesNo) => self.kind = QuestionKind::Text,
             (Value::Text(text), QuestionKind::Choice) if self.options.iter().all(|option| option.value != text) => {
-                self.options.push(AskedOption {
+                self.options.push(QuestionOption {
                     value: text,
                     label: text,
                 });

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use http::HeaderMap;
 use rotunda_booking::catalogue::{NAME_FIELD, QuestionKind};
+use rotunda_front::body::pointer_segment;
 use rotunda_front::contacts::answers::{Answers, Value};
 use rotunda_front::language::Localizer;
 use rotunda_front::problem::{Code, Issue, Problem};
@@ -59,7 +60,7 @@ impl FilledForms {
                 for (field, is_required, checked) in filled.fields(&form) {
                     let pointer = || match field {
                         None => format!("/forms/{}/name", form.id),
-                        Some(question) => format!("/forms/{}/answers/{}", form.id, escaped(question)),
+                        Some(question) => format!("/forms/{}/answers/{}", form.id, pointer_segment(question)),
                     };
                     match checked {
                         Ok(Some(value)) => answers.insert(form.visitor, field.unwrap_or(NAME_FIELD), value),
@@ -75,7 +76,7 @@ impl FilledForms {
         issues.extend(
             unknown
                 .into_iter()
-                .map(|id| Issue::new(format!("/forms/{}", escaped(id)), detail)),
+                .map(|id| Issue::new(format!("/forms/{}", pointer_segment(id)), detail)),
         );
         if issues.is_empty() {
             return Ok(all);
@@ -142,9 +143,4 @@ fn line(text: &str, max: usize) -> Checked {
     } else {
         Ok((!text.is_empty()).then_some(Value::Text(text)))
     }
-}
-
-/// A key as a segment of a JSON pointer (RFC 6901).
-fn escaped(key: &str) -> String {
-    key.replace('~', "~0").replace('/', "~1")
 }

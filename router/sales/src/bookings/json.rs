@@ -8,7 +8,7 @@ use rotunda_booking::time::Timestamp;
 use super::terms::BookedTerms;
 use crate::bookings::fees::FeeLine;
 use crate::catalogue::goods::GoodLine;
-use crate::views::{Ticket, channel_label, ticket_label};
+use crate::views::{Ticket, ticket_label};
 
 /// Enough for a booking with two lines, in bytes.
 const INITIAL_CAPACITY: usize = 1024;
@@ -32,7 +32,7 @@ pub(crate) fn write(view: &BookingView) -> String {
     json.push_str("\",\"venue\":");
     push_string(&mut json, &view.venue);
     json.push_str(",\"channel\":\"");
-    json.push_str(channel_label(view.channel));
+    json.push_str(view.channel.as_str());
     json.push_str("\",\"lines\":[");
     for (n, line) in view.lines.iter().enumerate() {
         if n > 0 {

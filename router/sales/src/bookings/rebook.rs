@@ -18,7 +18,7 @@ use utoipa::ToSchema;
 use super::overrule::Overruling;
 use super::payment::{Payment, payment_of};
 use super::{HoldLine, fingerprint_line, json, line_field, line_requests};
-use crate::views::{Rebooked, channel_label};
+use crate::views::Rebooked;
 
 /// The new places: exactly one of `slot` and `lines`.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -118,7 +118,7 @@ pub(crate) async fn rebook(
     if !applied.replayed {
         let tickets = booking.tickets.iter();
         let issued = tickets.filter(|ticket| ticket.status == TicketStatus::Valid).count() as u64;
-        let channel = channel_label(booking.channel);
+        let channel = booking.channel.as_str();
         call.state.metrics.tickets_issued(&booking.venue, channel, issued);
     }
     let response = raw_json(StatusCode::OK, json::write_rebooked(booking, *difference));

@@ -111,9 +111,9 @@ pub(crate) struct ProductQuestion<'a> {
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct QuestionOption<'a> {
     /// The answer that chooses it.
-    value: &'a str,
+    pub(crate) value: &'a str,
     /// The option, in the chosen language.
-    label: &'a str,
+    pub(crate) label: &'a str,
 }
 
 impl<'a> ProductQuestion<'a> {

@@ -1,8 +1,6 @@
 //! Checks the days of a bundle's visits against its `dates` and `within_days`, for a new order and for an exchange. The
 //! router does this, because no shard sees the slots of all museums.
 
-use std::sync::Arc;
-
 use rotunda_booking::catalogue::BundleDefinition;
 use rotunda_booking::command::LineRequest;
 use rotunda_booking::ids::VenueNo;
@@ -10,7 +8,6 @@ use rotunda_booking::orders::OrderView;
 use rotunda_booking::outcome::BookingStatus;
 use rotunda_booking::time::Timestamp;
 use rotunda_front::call::Call;
-use rotunda_front::catalogue_cache::CachedCatalogue;
 use rotunda_front::problem::{Code, Problem};
 use rotunda_front::venue_clock::{VenueClock, unknown_zone};
 
@@ -29,7 +26,7 @@ pub(super) async fn check(
     let mut days = Vec::with_capacity(visits.len());
     for (n, (venue, start)) in visits.iter().enumerate() {
         // Not by the offset in the slot's id, which the buyer can choose. The shard refuses what has no day.
-        if let Some(catalogue) = catalogue(call, *venue).await? {
+        if let Some(catalogue) = call.catalogue_of(*venue).await? {
             let definition = &catalogue.definition;
             let clock = VenueClock::of(definition).ok_or_else(|| unknown_zone(&definition.slug))?;
             days.extend(clock.service_day(*start).map(|day| (day, n)));
@@ -68,7 +65,7 @@ pub(super) async fn check_exchange(
     let Some(id) = order.order.bundle.as_ref().filter(|_| !call.caller.role().is_staff()) else {
         return Ok(());
     };
-    let Some(catalogue) = catalogue(call, venue).await? else {
+    let Some(catalogue) = call.catalogue_of(venue).await? else {
         return Ok(());
     };
     let bundles = &catalogue.definition.checkout.bundles;
@@ -77,8 +74,16 @@ pub(super) async fn check_exchange(
     };
     let mut visits: Vec<_> = lines.iter().map(|line| (venue, line.slot.start)).collect();
     for other in read_legs(call, order).await? {
-        if other.id.venue != venue && other.status != BookingStatus::Cancelled {
-            let remaining = other.lines.iter().filter(|line| !line.cancelled);
+        let remaining = other.lines.iter().filter(|line| !line.cancelled);
+        if other.id.venue == venue {
+            // A retry finds its exchange done, and must get the stored answer although the limits may have changed.
+            if remaining
+                .map(|line| line.slot.start)
+                .eq(lines.iter().map(|line| line.slot.start))
+            {
+                return Ok(());
+            }
+        } else if other.status != BookingStatus::Cancelled {
             visits.extend(remaining.map(|line| (other.id.venue, line.slot.start)));
         }
     }
@@ -88,11 +93,4 @@ pub(super) async fn check_exchange(
 
 fn has_limits(bundle: &BundleDefinition) -> bool {
     bundle.within_days.is_some() || !bundle.dates.0.is_empty()
-}
-
-/// Reads a catalogue without checking the venues of the caller's token.
-async fn catalogue(call: &Call, venue: VenueNo) -> Result<Option<Arc<CachedCatalogue>>, Problem> {
-    let state = &call.state;
-    let found = state.catalogue.get(&*state.backend, venue, None, call.deadline).await;
-    found.map_err(|error| call.query_problem(error))
 }

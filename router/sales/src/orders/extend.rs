@@ -4,6 +4,7 @@ use axum::body::Bytes;
 use axum::response::Response;
 use http::StatusCode;
 use rotunda_booking::command::Command;
+use rotunda_booking::goods::GoodRequest;
 use rotunda_booking::ids::CommandKey;
 use rotunda_booking::orders::OrderView;
 use rotunda_front::body;
@@ -13,7 +14,7 @@ use rotunda_front::problem::Problem;
 
 use super::view::Order;
 use super::{apply, cluster_problem, find, read, report, respond, time_left};
-use crate::bookings::{EmptyBody, too_many_held_places};
+use crate::bookings::{EmptyBody, unpaid};
 
 /// Extend the time to pay.
 ///
@@ -36,7 +37,7 @@ pub(crate) async fn extend(
     let EmptyBody {} = body::read_optional(&call.headers, &bytes)?;
     let found = find(&call, &order, None).await?;
     let command_key = key.command(&call.caller, "extend_order", found.id.venue);
-    count_here(&call, &found, command_key)?;
+    count_here(&call, &found, command_key).await?;
     let extended = call.state.worker.extend_legs(&found).await.map_err(cluster_problem)?;
     let extended = extended.map_err(|refusal| Problem::from_refusal(refusal, |_| "{order}".to_owned()))?;
     let mut fingerprint = Fingerprint::of("extend_order");
@@ -58,18 +59,22 @@ pub(crate) async fn extend(
 
 /// Adds an order that another router placed to the caller's unpaid holds at this router. Otherwise an address could
 /// place orders at one router and extend them at another, and no router would count them.
-fn count_here(call: &Call, order: &OrderView, key: CommandKey) -> Result<(), Problem> {
+async fn count_here(call: &Call, order: &OrderView, key: CommandKey) -> Result<(), Problem> {
     let (record, unpaid_holds) = (&order.order, &call.state.unpaid_holds);
     let first = record.legs.first().and_then(|leg| leg.booking);
     let Some(booking) = first.filter(|_| record.can_be_extended(order.time)) else {
         return Ok(());
     };
     if !unpaid_holds.set_time_left(booking, time_left(call, order)) {
+        let goods = Vec::from_iter(order.goods.iter().map(|held| GoodRequest {
+            good: held.good.clone(),
+            quantity: held.quantity,
+            amount: None,
+        }));
+        let items = unpaid::items(call, order.id.venue, &goods).await?;
         let lines = record.legs.iter().flat_map(|leg| &leg.held_lines);
-        let places = lines.map(|line| u64::from(line.quantity)).sum();
-        unpaid_holds
-            .add(&call.caller, key, places)
-            .map_err(|too_many| too_many_held_places(call, &too_many))?;
+        let lines: Vec<_> = lines.map(|line| line.moved_to(&line.slot)).collect();
+        unpaid::count(call, key, &lines, items)?;
         unpaid_holds.set_hold(key, booking, Some(i64::from(record.checkout_minutes) * 60_000));
     }
     Ok(())

@@ -24,7 +24,7 @@ use sha2::{Digest, Sha256};
 use super::request::{self, NewOrderRequest, WantedLeg};
 use super::view::Order;
 use super::{cluster_problem, count_hold, take_leg_step};
-use crate::bookings::{explain_reused_key, too_many_held_places};
+use crate::bookings::{explain_reused_key, unpaid};
 
 /// Place an order.
 ///
@@ -50,12 +50,11 @@ pub(crate) async fn place(call: Call, bytes: Bytes) -> Result<Response, Problem>
     let (home, others) = wanted.legs.split_first().ok_or_else(request::nothing_ordered)?;
 
     let command_key = key.command(&call.caller, "order", home.venue.number);
-    let places = wanted.legs.iter().flat_map(|leg| &leg.places.hold.lines);
-    let places = places.map(|line| u64::from(line.quantity)).sum();
+    let goods = home.places.extras.as_ref().map_or(&[][..], |extras| &extras.goods[..]);
+    let items = unpaid::items(&call, home.venue.number, goods).await?;
+    let lines = wanted.legs.iter().flat_map(|leg| &leg.places.hold.lines);
+    unpaid::count(&call, command_key, lines, items)?;
     let unpaid_holds = &call.state.unpaid_holds;
-    unpaid_holds
-        .add(&call.caller, command_key, places)
-        .map_err(|too_many| too_many_held_places(&call, &too_many))?;
     let command = Command {
         key: Some(command_key),
         // The response contains the order's id, which gives access to the order; see `idempotency`.

@@ -25,7 +25,7 @@ use super::counter::must_be_of_own_network;
 use super::view::Order;
 use super::{apply, cluster_problem, find, read, read_leg, report, respond, respond_later, take_leg_step};
 use crate::bookings::overrule::Overruling;
-use crate::bookings::{HoldLine, fingerprint_line, line_field, line_requests, too_many_held_places};
+use crate::bookings::{HoldLine, fingerprint_line, line_field, line_requests, unpaid};
 use crate::views::Money;
 
 /// The new places at one museum: exactly one of `slot`, `slots` and `lines`.
@@ -163,10 +163,7 @@ pub(crate) async fn rebook(
     };
     let command_key = key.command(&call.caller, "rebook_order", found.id.venue);
     let unpaid_holds = &call.state.unpaid_holds;
-    let places = lines.iter().map(|line| u64::from(line.quantity)).sum();
-    unpaid_holds
-        .add(&call.caller, command_key, places)
-        .map_err(|too_many| too_many_held_places(&call, &too_many))?;
+    unpaid::count(&call, command_key, &lines, 0)?;
     let requested = report(&call, found.id, Report::ExchangeRequested { leg, lines });
     let command = Command {
         key: Some(command_key),

@@ -157,7 +157,7 @@ impl WantedLeg {
 
 /// The JSON pointer of a unit of a bundle (RFC 6901).
 fn unit_pointer(unit: &str) -> String {
-    format!("/units/{}", unit.replace('~', "~0").replace('/', "~1"))
+    format!("/units/{}", body::pointer_segment(unit))
 }
 
 /// Checks the request, and finds the museums, slots and units that it names.

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{BUYER, COUNTER, MUSEUMS, Museums, VISITORS, column, line, named, ok, slot};
-use crate::test_router::MANAGER;
+use crate::test_router::{ADMIN, MANAGER};
 
 fn with_lunch(name: &str) -> Value {
     let mut forms = named(&["Ana", name]);
@@ -102,4 +102,31 @@ async fn names_stay_with_their_people_when_a_manager_refunds_or_moves_one_ticket
     let list = museums.get(VISITORS).await;
     assert_eq!(column(&list["visitors"], "name"), ["Cy", "Bo"]);
     assert_eq!(list["visitors"][1]["starts_at"], "2026-12-02T12:00:00+00:00");
+}
+
+#[tokio::test]
+async fn staff_neither_read_nor_change_the_answers_of_another_network() {
+    let museums = Museums::new().await;
+    let rival = MUSEUMS
+        .replace("id: hill", "id: vale")
+        .replace("id: palace", "id: villa");
+    museums.import(rival.replace("id: studio", "id: barn")).await;
+    let token = json!({ "name": "boss-of-hill", "role": "manager", "network": "hill", "venues": ["palace"] });
+    let token = ok(museums.send(ADMIN, "POST", "/v1/admin/tokens", token).await);
+    let staff = format!("Bearer {}", token["secret"].as_str().unwrap());
+    let (mut second, mut forms) = (line("rooms", 14, "child", 1), named(&["Ana"]));
+    (second["venue"], forms["barn"]) = (json!("barn"), json!({ "name": "Zoë" }));
+    let order = museums.hold("orders", &[line("halls", 10, "child", 1), second]).await;
+    ok(museums.answer(BUYER, &order, forms.clone()).await);
+    ok(museums.confirm(BUYER, &order).await);
+    for (method, part) in [("GET", "answers"), ("DELETE", "answers"), ("DELETE", "contact")] {
+        let shown = ok(museums
+            .send(&staff, method, &format!("{order}/{part}"), Value::Null)
+            .await);
+        assert!(!shown.to_string().contains("Zoë"), "{shown}");
+    }
+    assert_eq!(museums.names(&order).await, "- Zoë");
+    assert_eq!(museums.answer(&staff, &order, forms).await.code(), "invalid_body");
+    ok(museums.answer(&staff, &order, named(&["Bo"])).await);
+    assert_eq!(museums.names(&order).await, "Bo Zoë");
 }

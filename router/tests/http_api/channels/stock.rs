@@ -1,6 +1,7 @@
 //! The stock and the dates of goods.
 
 use super::*;
+use crate::test_router::request;
 
 fn guide(settings: &str) -> String {
     format!("- {{ id: guide, name: Guide, price: 500, {settings} }}")
@@ -112,5 +113,35 @@ async fn late_payment_takes_the_stock_again_if_enough_is_left() {
         house.buy(WEB, "bookings", guides(NOON, &[sold_meanwhile])).await;
         house.step(WEB, &late, "confirm", json!({})).await;
         assert_eq!(stock(&house, "today").await, expected);
+    }
+}
+
+#[tokio::test]
+async fn stock_and_chosen_persons_count_as_unpaid_places() {
+    let family = json!({ "lines": [{ "slot": NOON, "unit": "family", "quantity": 1, "pax": 4 }] });
+    let four = |good| json!({ "goods": [{ "good": good, "quantity": 4 }] });
+    for (mark, setting, mut body, second) in [
+        ("GOOD", &*guide("stock: 50"), four("book"), 201),
+        ("GOOD", &*guide("stock: 50"), four("guide"), 429),
+        (
+            "UNIT",
+            "- { id: family, type: FAMILY, price: 900, pax: 2, max_pax: 5 }",
+            family,
+            429,
+        ),
+    ] {
+        body["venue"] = "house".into();
+        let mut config = config();
+        config.max_held_per_address = 7;
+        let router = House::with(mark, &[setting]).await.router.second_router(&config);
+        for (path, status) in [("/v1/bookings", 201), ("/v1/orders", second)] {
+            let headers = [("content-type", "application/json"), ("idempotency-key", &key(1))];
+            let hold = request("POST", path, &headers, body.to_string());
+            assert_eq!(
+                router.send_from("203.0.113.5:1000", hold).await.status,
+                status,
+                "{body}"
+            );
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{ADMIN, BUYER, Museums, Reply, text, units};
+use super::{ADMIN, BUYER, Museums, Reply, key, path, text, units};
 use crate::doors::FORTRESS;
 
 fn night(day: u8) -> String {
@@ -117,4 +117,20 @@ async fn exchange_at_one_museum_stays_near_the_visit_of_the_other() {
     move_to(3).await.ok();
     museums.cancel_day("lighthouse").await;
     move_to(9).await.ok();
+}
+
+#[tokio::test]
+async fn retry_of_an_exchange_succeeds_after_the_dates_have_changed() {
+    let museums = Museums::new().await;
+    let pass = museums.pass(json!({ "adult": 1 })).await;
+    museums.pay_online(&pass).await;
+    let (key, rebook) = (key(9_000), format!("{}/rebook", path(&pass)));
+    let later = json!({ "venue": "harbour", "slot": noon(9) });
+    let send = || museums.send_with_key(BUYER, &key, "POST", &rebook, later.clone());
+    send().await.ok();
+    let file = include_str!("museums.yaml").replace("$ADULT", "1400");
+    museums
+        .import(file.replace("name: Coast Pass", "name: Coast Pass\n    within_days: 2"))
+        .await;
+    send().await.ok();
 }

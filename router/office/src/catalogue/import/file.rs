@@ -3,7 +3,7 @@
 //! A parser stops at its first error. So a file that it refuses is read again: `yaml` mends slips of typing, `shape`
 //! mends fields of the wrong name or type, and validation checks the rest. A mended file is never imported.
 
-use rotunda_booking::catalogue::{self, NetworkDefinition, NetworkDescription};
+use rotunda_booking::catalogue::{NetworkDefinition, NetworkDescription};
 use rotunda_front::body;
 use rotunda_front::problem::{Code, Issue, Problem};
 use serde_json::Value;
@@ -46,14 +46,10 @@ pub(super) fn read(media_type: &str, bytes: &[u8]) -> Result<Catalogue, Problem>
 fn validate(mut file: NetworkDescription) -> Result<Catalogue, Vec<Issue>> {
     let (regions, mut issues) = regions::read(&file);
     texts::normalize(&mut file);
-    match catalogue::validate(&file) {
+    match check::validate(&file) {
         Ok(network) if issues.is_empty() => return Ok((network, regions)),
         Ok(_) => {}
-        Err(problems) => issues.extend(
-            problems
-                .into_iter()
-                .map(|found| Issue::new(found.pointer, found.detail)),
-        ),
+        Err(found) => issues.extend(found),
     }
     Err(issues)
 }

@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 
 use rotunda_booking::catalogue::NetworkDescription;
 use rotunda_booking::money::currency_digits;
+use rotunda_front::body::pointer_segment;
 use rotunda_front::problem::Issue;
 use serde_json::{Map, Value, json};
 use utoipa::{PartialSchema, ToSchema};
@@ -225,5 +226,5 @@ fn similar<'a>(written: &str, names: impl Iterator<Item = &'a str>) -> Option<&'
 }
 
 fn below(at: &str, name: &str) -> String {
-    format!("{at}/{}", name.replace('~', "~0").replace('/', "~1"))
+    format!("{at}/{}", pointer_segment(name))
 }

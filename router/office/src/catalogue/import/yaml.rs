@@ -103,7 +103,8 @@ fn mend_spaces(line: &mut String, report: &mut dyn FnMut(&str)) {
         // Within a text it is welcome.
         let is_misplaced = |(at, _): (usize, &str)| {
             let before = line[..at].trim_ascii_end();
-            matches!(before.trim_ascii_start(), "" | "-") || before.ends_with([':', '{', '['])
+            matches!(before.trim_ascii_start(), "" | "-")
+                || before.ends_with([':', '{', '[']) && !ends_in_quotes(before)
         };
         if line.match_indices(space).any(is_misplaced) {
             report(&format!(
@@ -116,6 +117,22 @@ fn mend_spaces(line: &mut String, report: &mut dyn FnMut(&str)) {
         report("is indented with a tab; use spaces");
         *line = line.replace('\t', "  ");
     }
+}
+
+/// Whether the start of a line ends within a quoted text. An apostrophe within a word opens none.
+fn ends_in_quotes(start: &str) -> bool {
+    let (mut open, mut previous) = (None, ':');
+    for character in start.chars().filter(|character| !character.is_whitespace()) {
+        match (open, character) {
+            (Some('"'), '"') if previous == '\\' => {}
+            (Some(quote), _) if quote == character => open = None,
+            // A doubled apostrophe closes the text and opens it again.
+            (None, '"' | '\'') if ":,-[{'".contains(previous) => open = Some(character),
+            _ => {}
+        }
+        previous = character;
+    }
+    open.is_some()
 }
 
 fn mend_quotes(line: &mut String, report: &mut dyn FnMut(&str)) {

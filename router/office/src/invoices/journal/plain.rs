@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 
 use rotunda_booking::catalogue::VenueDefinition;
 use rotunda_booking::ledger::Account;
-use rotunda_sales::views::channel_label;
 
 use super::entry::{Entry, Movement, account_number};
 use crate::invoices::{csv_row, percent};
@@ -44,7 +43,7 @@ pub(super) fn csv(file: &mut String, venue: &VenueDefinition, entry: &Entry<'_>)
                 &entry.reference,
                 &entry.order,
                 entry.line.reason.as_str(),
-                channel_label(entry.line.channel),
+                entry.line.channel.as_str(),
                 number(debit),
                 number(credit),
                 &decimal(amount.abs(), venue.currency_digits),

@@ -2,8 +2,9 @@
 
 use rotunda_booking::catalogue::{GoodDefinition, Stock, VenueDefinition};
 use rotunda_booking::limits::TakenStock;
+use rotunda_booking::passes::local_date;
 use rotunda_booking::query::{Answer, Query};
-use rotunda_booking::time::{DAY, ServiceDay};
+use rotunda_booking::time::ServiceDay;
 use rotunda_front::call::{Call, invalid_parameter, unknown_venue};
 use rotunda_front::idempotency::Fingerprint;
 use rotunda_front::problem::Problem;
@@ -21,7 +22,7 @@ impl DayOfGoods {
     /// Parses the parameter `day`. Queries the shard only if a good has a stock, which implies cluster version 8.
     pub(super) async fn read(call: &Call, venue: &VenueDefinition, day: &str) -> Result<Self, Problem> {
         let day = match day {
-            "today" => local_date(call, venue).ok_or_else(|| unknown_zone(&venue.slug))?,
+            "today" => today(call, venue).ok_or_else(|| unknown_zone(&venue.slug))?,
             _ => day
                 .parse()
                 .map_err(|_| invalid_parameter("day", "it must be a day like 2027-01-15, or `today`"))?,
@@ -64,8 +65,7 @@ impl DayOfGoods {
 }
 
 /// The day of a sale without a visit.
-fn local_date(call: &Call, venue: &VenueDefinition) -> Option<ServiceDay> {
+fn today(call: &Call, venue: &VenueDefinition) -> Option<ServiceDay> {
     let now = call.state.backend.now();
-    let local = now.plus_minutes(VenueClock::of(venue)?.offset_minutes(now)?.into());
-    i32::try_from(local.0.div_euclid(DAY)).ok().map(ServiceDay)
+    Some(local_date(now, VenueClock::of(venue)?.offset_minutes(now)?))
 }
