@@ -59,8 +59,32 @@ const questions = [
 const names = museum('names', {
   products: [{ ...general, names: 'each', questions, units: [adult, { ...senior, price: 0 }] }],
 });
+const fee = (name) => [{ id: 'booking', name, amount: 100 }];
+const doors = [
+  { id: 'grounds', name: 'Grounds', valid: 'day' },
+  { id: 'palace', name: 'Palace' },
+];
+const palace = museum('paper', {
+  products: [
+    { ...general, fees: fee('Entry fee') },
+    { ...general, id: 'tour', name: 'Tour', fees: fee('Tour fee'), doors, entry_closes_minutes_before: 10 },
+  ],
+  goods: [
+    {
+      id: 'pass',
+      kind: 'pass',
+      name: 'Family pass',
+      price: 3200,
+      pax: 4,
+      id_required: true,
+      products: ['general'],
+      venues: ['paper', 'tiles'],
+    },
+  ],
+});
+const catalogue = catalogueOf(limits, prices, names, palace, museum('tiles', { name: 'House of Tiles' }));
 
-const stories = await setUpStories({ catalogue: catalogueOf(limits, prices, names), nodes: 1, shards: 1 });
+const stories = await setUpStories({ catalogue, nodes: 1, shards: 1 });
 const { api } = stories;
 const { openCounter } = counterStories(stories);
 
@@ -189,4 +213,46 @@ test('names outlive a declined card and an expired hold, are printed, and can be
   await counter.tap('Names and answers');
   await person('1 · Senior').getByLabel('Name').fill('Inês');
   assert.match(await counter.sell('Save', 'Print again'), /Inês/);
+});
+
+test('names outlive a change of the cart, but not an empty cart', async (t) => {
+  const counter = await openCounter(t, 'names');
+  const name = (person) => counter.page.getByRole('group', { name: person }).getByLabel('Name');
+  await counter.tap('Adult', 'Senior', 'Card');
+  await name('1 · Adult').fill('Ana');
+  await name('2 · Senior').fill('Rui');
+  await counter.tap('Back', 'Adult', 'Card');
+  assert.deepEqual([await name('2 · Adult').inputValue(), await name('3 · Senior').inputValue()], ['', 'Rui']);
+  await counter.tap('Back', /Adult: one less/, /Adult: one less/, /Senior: one less/, 'Adult', 'Card');
+  assert.equal(await name('1 · Adult').inputValue(), '');
+});
+
+test('a slot whose gates have closed is not offered', async (t) => {
+  const counter = await openCounter(t, 'paper');
+  await counter.choose('Tour');
+  assert.equal(
+    (await counter.button(/12:00/).count()) + (await counter.page.getByRole('radio', { name: '12:00' }).count()),
+    0,
+  );
+});
+
+test('the paper states the rules of each ticket, and a booking tells its passes apart', async (t) => {
+  const counter = await openCounter(t, 'paper');
+  await counter.choose('Tour');
+  await counter.tap('More times', '16:00', 'Adult');
+  await counter.choose('Shop');
+  const paper = await counter.sell('Family pass', 'Family pass', 'Card', 'Approved');
+  await counter.find(referenceOn(paper));
+  const seen = paper + (await counter.page.locator('main').textContent());
+  const expected = [
+    '1 Tour fee',
+    'Grounds: all day\nPalace: 16:00\nEntry closes at 15:50',
+    'Valid at: Museum of Tides, House of Tiles\nOnly for: General admission\n1 to 4 people\nBring proof',
+    'Family pass 3 of 3',
+  ];
+  assert.deepEqual(
+    expected.filter((part) => !seen.includes(part)),
+    [],
+    seen,
+  );
 });

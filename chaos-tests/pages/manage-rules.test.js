@@ -19,6 +19,7 @@ strict.products[0].doors = [
   { id: 'garden', name: 'Garden', valid: 'day' },
   { id: 'palace', name: 'Palace' },
 ];
+strict.products[0].fees = [{ id: 'booking', name: 'Call fee', amount: 100, channels: ['phone'] }];
 const north = museum('north', { name: 'North Museum' });
 north.products[0] = { ...north.products[0], id: 'tower', name: 'Tower' };
 north.goods.push({ id: 'city', kind: 'pass', name: 'City pass', price: 3200, stock: 5, venues: ['north', 'strict'] });
@@ -113,8 +114,14 @@ test('the form of a product is short, and takes channels, batches, fees, terms, 
   await add(doors, 'Add a door', { Name: 'Palace' });
   await manager.see('until 24 h before the visit (no fee); until the visit begins (fee of 50% a ticket)');
   await checkLooks(manager, 'product');
+  await fill(await unfold(page, 'More settings'), {
+    'Entry closes (minutes before the start)': '0',
+  });
   await save(manager);
-  assertHas((await catalogueOf('forms')).products[0], {
+  const [product] = (await catalogueOf('forms')).products;
+  assert.match(product.questions[0].id, /^lunch-\w{6}$/);
+  assertHas(product, {
+    entry_closes_minutes_before: 0,
     channels: ['web', 'counter'],
     keep: { counter: 5 },
     min_notice_hours: 2,
@@ -128,7 +135,7 @@ test('the form of a product is short, and takes channels, batches, fees, terms, 
     names: 'each',
     questions: [
       {
-        id: 'lunch',
+        id: product.questions[0].id,
         label: 'Lunch',
         kind: 'choice',
         per: 'ticket',
@@ -207,6 +214,7 @@ test('the forms take the museum’s terms, and a pass for two museums', async (t
     Price: '32',
     'Valid for (days in a row)': '2',
     'Entry at each museum': 'Once a day',
+    'People on one ticket': '4',
     'North Museum': true,
     Tower: true,
     'Day pass': true,
@@ -219,6 +227,7 @@ test('the forms take the museum’s terms, and a pass for two museums', async (t
   assertHas((await catalogueOf('forms')).goods[1], {
     kind: 'pass',
     days: 2,
+    pax: 4,
     entries: 'once_per_day',
     venues: ['forms', 'north'],
     products: ['day', 'tower'],
@@ -281,7 +290,8 @@ test('a manager corrects a name, lists the visitors, refunds a scanned ticket, a
   await manager.seeRow('Refunded with a reason', reference, 'The lift was broken');
   await manager.seeRow('Erased names and answers');
   await manager.go('reports?kind=revenue');
-  await manager.seeRow('Booking fee', '1.00');
+  // A report has one row for a fee's id, with the name that its first product gives it.
+  await manager.seeRow('Call fee', '1.00');
 });
 
 test('a manager moves one ticket of an order, and refunds the order against its terms', async (t) => {
@@ -302,6 +312,19 @@ test('a manager moves one ticket of an order, and refunds the order against its 
   await manager.button('Refund €28.00').click();
   await manager.see('€28.00 goes back.');
   assert.equal((await api.get(`/v1/orders/${order.id}`)).status, 'cancelled');
+});
+
+test('tickets of two products do not move to one slot', async (t) => {
+  const slots = [await slotAt('strict', dayIn(5)), ...(await api.slots('strict', 'day', dayIn(5)))];
+  const { reference } = await sell('strict', {
+    lines: slots.map(({ id }) => ({ slot: id, unit: 'adult', quantity: 1 })),
+  });
+  const manager = await signIn(t, 'strict', `booking?reference=${reference}`);
+  await manager.button('Move with a reason').click();
+  await manager.button('Tick all').click();
+  await fill(manager.page, { Day: dayIn(6), Slot: '15:00 · General admission', Reason: 'Rail strike' });
+  await manager.button('Move the tickets').click();
+  await manager.see('Move one product at a time.');
 });
 
 test('the first museum of an order refunds a ticket of the second', async (t) => {
@@ -339,6 +362,7 @@ test('a pass counts against its stock, and its entry is in the other museum’s 
 
   await seller.go(`booking?reference=${reference}`);
   await seller.button('Refund with a reason').click();
+  assert.match(await seller.page.locator('.many').textContent(), /City pass #1 · Came/);
   await fill(seller.page, { Reason: 'Closed for a storm' });
   await seller.button('Refund €32.00').click();
   await seller.see('€32.00 goes back.');
@@ -350,4 +374,11 @@ test('the link for a gate names its products and its door', async (t) => {
   await fill(manager.page, { 'General admission': true, Door: 'Palace' });
   await manager.button('Make the link').click();
   await manager.see('&products=general&door=palace');
+});
+
+test('the form makes a product private', async (t) => {
+  const manager = await signIn(t, 'north', 'product?id=tower');
+  await fill(await unfold(manager.page, 'More settings'), { 'Private: one booking takes the whole slot': true });
+  await save(manager);
+  assert.equal((await catalogueOf('north')).products[0].private, true);
 });

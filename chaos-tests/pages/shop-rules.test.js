@@ -17,7 +17,10 @@ const general = timed('general', 'General admission', {
     { id: 'booking', name: 'Booking fee', amount: 200 },
     { id: 'service', name: 'Service', amount: 100, per: 'order', also_free: true },
   ],
-  price_rules: [{ min_quantity: 10, prices: { adult: 800 } }],
+  price_rules: [
+    { min_quantity: 10, prices: { adult: 800 } },
+    { from: '16:00', to: '17:00', prices: { local: 1200 } },
+  ],
   units: [
     { id: 'adult', type: 'ADULT', price: 1000 },
     { id: 'student', type: 'STUDENT', price: 500, channels: ['counter'] },
@@ -86,6 +89,22 @@ test('a family and a resident see their total with fees, and find the fees in bi
   assert.deepEqual(captions, Array(5).fill('General admission\nGrounds: all day\nHalls: 11:00'));
   const { text } = await mailTo('family@example.org', /Your tickets/);
   assert.match(text, /Halls: 11:00[^]*2 × Booking fee: €4\.00\s+Service: €1\.00\s+Total: €34\.50/);
+});
+
+test('a suggested price rises to the minimum of the chosen time', async (t) => {
+  const ana = await arrive(t);
+  await ana.choose(ownDay(), { people: { adult: 0, local: 1 } });
+  for (const [time, price] of [
+    ['16:00', 12],
+    ['11:00', 7.5],
+    ['16:00', 12],
+  ]) {
+    await ana.time(time).check();
+    assert.equal(Number(await ana.page.getByLabel('pay what you wish').inputValue()), price);
+  }
+  await untilTotal(ana, '€15.00');
+  await ana.proceed();
+  await ana.untilHeld();
 });
 
 test('the total follows a party into the group price and out of it', async (t) => {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures::{FutureExt, StreamExt, stream};
 use parking_lot::Mutex;
 use rotunda_booking::catalogue::{BundleDefinition, VenueDefinition};
+use rotunda_booking::command::Channel;
 use rotunda_protocol::shard_map::VenueInfo;
 use tokio::time::Instant;
 
@@ -34,6 +35,8 @@ pub struct Index {
     /// The bundles, by id. Imports keep ids unique, but older versions did not: the bundle with the oldest venue then
     /// has the id.
     pub bundles: BTreeMap<String, BundleDefinition>,
+    /// For each of `bundles` and each of its units: the channels that sell the unit at all legs.
+    pub channels: BTreeMap<String, Vec<Vec<Channel>>>,
 }
 
 /// Builds and keeps the index of all bundles.
@@ -108,6 +111,7 @@ async fn build(backend: &dyn Backend, catalogues: &CatalogueCache, deadline: Ins
         built: Instant::now(),
         is_complete: read.iter().all(|(_, catalogue)| catalogue.is_ok()),
         bundles: BTreeMap::new(),
+        channels: BTreeMap::new(),
     };
     let catalogues = read
         .iter()
@@ -128,5 +132,23 @@ async fn build(backend: &dyn Backend, catalogues: &CatalogueCache, deadline: Ins
             .entry(bundle.slug.clone())
             .or_insert_with(|| bundle.clone());
     }
+    for (id, bundle) in &index.bundles {
+        let units = bundle.units.iter().map(|unit| channels(bundle, &unit.units, &by_id));
+        index.channels.insert(id.clone(), units.collect());
+    }
     index
+}
+
+/// The channels that sell `units`, one for each leg. A venue whose catalogue was not read excludes no channel.
+fn channels(bundle: &BundleDefinition, units: &[String], venues: &BTreeMap<&str, &VenueDefinition>) -> Vec<Channel> {
+    let mut channels = Channel::ALL.to_vec();
+    for ((venue, product), unit) in bundle.legs.iter().zip(units) {
+        if let Some(venue) = venues.get(venue.as_str())
+            && let Some(product) = venue.products.iter().find(|known| known.slug == *product)
+            && let Some(unit) = product.units.iter().find(|known| known.slug == *unit)
+        {
+            channels.retain(|channel| product.offer.channels.allows(*channel) && unit.rules.channels.allows(*channel));
+        }
+    }
+    channels
 }

@@ -102,6 +102,16 @@ impl Language {
         paragraphs
     }
 
+    /// Says that a cancellation returns no fees; `None` if none of the products can be cancelled.
+    pub fn fees_stay(&self, products: &[ProductRules]) -> Option<String> {
+        let can_be_cancelled = products.iter().any(|product| match &product.refund {
+            None => true,
+            Some(Rule::Steps(steps)) => !steps.is_empty(),
+            Some(Rule::Never(_)) => false,
+        });
+        can_be_cancelled.then(|| t!(self, "terms-fees-stay").into_owned())
+    }
+
     /// The name of a fee that terms charge; `None` for any other id.
     pub fn fee_name(&self, id: &str) -> Option<Cow<'static, str>> {
         match id {

@@ -21,7 +21,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use self::pass::PassVenue;
+use self::pass::{PassLimits, PassVenue};
 use self::qr::QrImageError;
 use crate::gates::admissions::Admission;
 use crate::passes::{Pass, issuer_of};
@@ -59,6 +59,9 @@ pub(crate) struct TicketDetails<'a> {
     /// Only for a pass: the venues that admit it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     venues: Vec<PassVenue<'a>>,
+    /// Only for a pass.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    limits: Option<PassLimits<'a>>,
     window: Window,
     /// Whether the visitor may leave and come back.
     re_entry: bool,
@@ -110,6 +113,7 @@ pub(crate) async fn get(call: Call, PathParams(ticket): PathParams<String>) -> R
         slot: Some(scans.ticket.slot.to_text()),
         pass: None,
         venues: Vec::new(),
+        limits: None,
         status: ticket_status(scans.ticket.status),
         window: Window {
             from: scans.from.to_rfc3339(offset),

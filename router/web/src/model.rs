@@ -16,7 +16,7 @@ use rotunda_languages::terms::Rule;
 use serde::{Deserialize, Deserializer};
 
 pub(crate) use self::order::*;
-pub(crate) use self::rules::{Channels, Door, Fee, FeeLine, Per, PriceRule, SoldPass, WEB};
+pub(crate) use self::rules::{Channels, Door, Fee, FeeLine, PassLimits, Per, PriceRule, SoldPass, WEB};
 
 /// A value that the API writes as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -242,13 +242,12 @@ pub(crate) struct Good {
     pub(crate) on_sale: Option<bool>,
     /// This field and the following ones describe a pass.
     pub(crate) venues: Vec<String>,
-    pub(crate) products: Vec<String>,
     pub(crate) days: u16,
     pub(crate) use_within_days: u16,
     pub(crate) valid_from: String,
     pub(crate) entries: String,
-    pub(crate) id_required: bool,
-    pub(crate) pax: u32,
+    #[serde(flatten)]
+    pub(crate) limits: PassLimits,
 }
 
 impl Good {
@@ -296,6 +295,7 @@ pub(crate) struct BundleUnit {
     pub(crate) id: String,
     pub(crate) price: Money,
     pub(crate) legs: Vec<String>,
+    pub(crate) channels: Vec<String>,
 }
 
 /// The state of a day or a slot.

@@ -42,7 +42,7 @@ document-refund-card = استرداد إلى البطاقة
 document-refund-online = استرداد إلى وسيلة الدفع
 document-refund-gift-card = استرداد إلى بطاقة الهدية
 document-refund-owed = المبلغ المستحق لك
-document-offset = مقاصة عند الاستبدال
+document-offset = مقاصة مع مستند آخر
 
 document-taxes = ملخص الضريبة
 document-tax-rate = النسبة

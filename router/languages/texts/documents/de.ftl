@@ -42,7 +42,7 @@ document-refund-card = Erstattung auf die Karte
 document-refund-online = Erstattung auf das Zahlungsmittel
 document-refund-gift-card = Erstattung auf die Geschenkkarte
 document-refund-owed = Offener Betrag zu Ihren Gunsten
-document-offset = Beim Umtausch verrechnet
+document-offset = Mit einem anderen Beleg verrechnet
 
 document-taxes = Steuerübersicht
 document-tax-rate = Steuersatz

@@ -43,7 +43,7 @@ document-refund-card = Refund to the card
 document-refund-online = Refund to the means of payment
 document-refund-gift-card = Refund to the gift card
 document-refund-owed = Owed to you
-document-offset = Offset in an exchange
+document-offset = Offset against another document
 
 document-taxes = Tax summary
 document-tax-rate = Rate

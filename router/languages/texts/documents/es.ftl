@@ -42,7 +42,7 @@ document-refund-card = Reembolso a la tarjeta
 document-refund-online = Reembolso al medio de pago
 document-refund-gift-card = Reembolso a la tarjeta regalo
 document-refund-owed = Pendiente a su favor
-document-offset = Compensado en un cambio
+document-offset = Compensado con otro documento
 
 document-taxes = Desglose de impuestos
 document-tax-rate = Tipo

@@ -42,7 +42,7 @@ document-refund-card = Remboursement sur la carte
 document-refund-online = Remboursement sur le moyen de paiement
 document-refund-gift-card = Remboursement sur la carte cadeau
 document-refund-owed = Montant qui vous est dû
-document-offset = Compensé lors d’un échange
+document-offset = Compensé avec un autre document
 
 document-taxes = Détail des taxes
 document-tax-rate = Taux

@@ -42,7 +42,7 @@ document-refund-card = カードへ返金
 document-refund-online = お支払い方法へ返金
 document-refund-gift-card = ギフトカードへ返金
 document-refund-owed = ご返金予定額（未精算）
-document-offset = 変更に伴い相殺
+document-offset = 他の書類と相殺
 
 document-taxes = 税率別内訳
 document-tax-rate = 税率

@@ -42,7 +42,7 @@ document-refund-card = Reembolso para o cartão
 document-refund-online = Reembolso para o meio de pagamento
 document-refund-gift-card = Reembolso para o cartão de oferta
 document-refund-owed = Valor em dívida a seu favor
-document-offset = Compensado numa troca
+document-offset = Compensado com outro documento
 
 document-taxes = Resumo de impostos
 document-tax-rate = Taxa

@@ -61,6 +61,6 @@ pub(crate) fn refundable(legs: &[Leg<'_>]) -> i64 {
         return 0;
     }
     let goods = remaining(legs).into_iter();
-    let goods = goods.filter(|good| good.kind != GoodKind::GiftCard);
+    let goods = goods.filter(|good| good.kind != GoodKind::GiftCard && !good.has_used_pass());
     goods.map(|good| good.total).sum()
 }

@@ -1,7 +1,7 @@
 //! What a caller reads from the cluster for one mail.
 
 use rotunda_booking::calendar_entries::CalendarEntry;
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{PassDefinition, VenueDefinition};
 use rotunda_booking::ids::TicketId;
 use rotunda_booking::orders::OrderView;
 use rotunda_booking::outcome::BookingView;
@@ -38,6 +38,8 @@ pub struct Input<'a> {
     pub legs: &'a [Leg<'a>],
     /// The end of each gift card that the order has bought and that has one. Only a confirmation needs them.
     pub expiries: &'a [(GiftCardCode, Timestamp)],
+    /// The terms on which the order's passes were sold, by the id of their good. The catalogue may have others by now.
+    pub passes: &'a [(String, PassDefinition)],
     /// The buyer's address.
     pub to: &'a str,
     /// The buyer's language, as a BCP 47 tag; empty if unknown.

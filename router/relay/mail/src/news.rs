@@ -167,8 +167,10 @@ impl<'a> News<'a> {
         news.credits = credits(input, RefundPurpose::Cancellation(index));
         news.cancelled_goods = goods::cancelled(input.legs, cancellation);
         // After an exchange, the booking does not have the cancelled lines any more.
-        if cancellation.exchanges == order.exchanges_of(cancellation.leg) {
-            news.cancelled = visits::select(input.legs, news.leg, cancelled_lines(order, index.into()));
+        if cancellation.exchanges == order.exchanges_of(cancellation.leg)
+            && let Some(booking) = input.legs.get(news.leg).and_then(|leg| leg.booking)
+        {
+            news.cancelled = visits::select(input.legs, news.leg, cancelled_lines(order, booking, index.into()));
         }
         Ok(news)
     }
@@ -245,22 +247,41 @@ fn refunds(input: &Input<'_>, is_selected: impl Fn(usize, &Refund) -> bool) -> V
 
 /// Selects the lines of a cancellation. It names none if it took all that remained, or if the museum made it. Its lines
 /// are then the cancelled ones that no other cancellation accounts for. A valid line is never selected.
-fn cancelled_lines(order: &Order, index: usize) -> impl Fn(&BookingView, u16, &LineView) -> bool {
+fn cancelled_lines(
+    order: &Order,
+    booking: &BookingView,
+    index: usize,
+) -> impl Fn(&BookingView, u16, &LineView) -> bool {
     let this = &order.cancellations[index];
     let is_related = |other: &&Cancellation| {
         (other.leg, other.exchanges, other.state) == (this.leg, this.exchanges, CancellationState::Done)
     };
+    let owners = visits::lines_of_tickets(booking);
+    // A refund of single tickets has split their lines, so a line has only such tickets or none.
+    let lines_of = |cancellation: &Cancellation| -> Vec<u16> {
+        let refunded = cancellation.overruled.as_deref().unwrap_or_default();
+        let tickets = booking
+            .tickets
+            .iter()
+            .zip(&owners)
+            .filter(|(ticket, _)| refunded.contains(&ticket.id));
+        tickets
+            .map(|(_, line)| line)
+            .chain(&cancellation.lines)
+            .copied()
+            .collect()
+    };
+    let own = lines_of(this);
     let named: Vec<u16> = order
         .cancellations
         .iter()
         .filter(is_related)
-        .flat_map(|other| &other.lines)
-        .copied()
+        .flat_map(lines_of)
         .collect();
     let is_last = !order.cancellations[index + 1..].iter().any(|other| is_related(&other));
     move |booking, number, line| {
-        if !this.lines.is_empty() {
-            this.lines.contains(&number) && visits::is_cancelled(booking, line)
+        if !own.is_empty() {
+            own.contains(&number) && visits::is_cancelled(booking, line)
         } else if is_last && booking.status == BookingStatus::Cancelled {
             // The cancellation that ends a booking does not mark its lines.
             !line.cancelled

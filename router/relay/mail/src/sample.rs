@@ -1,7 +1,7 @@
 //! Invented orders, for the validation and the preview of templates, and for tests. Their codes admit nobody.
 
 use rotunda_booking::calendar_entries::CalendarEntry;
-use rotunda_booking::catalogue::{GoodKind, Links, Storefront, VenueDefinition};
+use rotunda_booking::catalogue::{GoodKind, Links, PassDefinition, Storefront, VenueDefinition};
 use rotunda_booking::command::Channel;
 use rotunda_booking::goods::{FIRST_LINE, GoodView};
 use rotunda_booking::ids::{BookingId, SlotRef, TicketId, VenueNo};
@@ -35,6 +35,8 @@ pub struct Sample {
     pub legs: Vec<SampleLeg>,
     /// The ends of its gift cards.
     pub expiries: Vec<(GiftCardCode, Timestamp)>,
+    /// The terms of its passes. Empty unless a test sets them.
+    pub passes: Vec<(String, PassDefinition)>,
     /// The wall clock.
     pub now: Timestamp,
 }
@@ -142,6 +144,7 @@ impl Sample {
             order,
             legs,
             expiries: Vec::new(),
+            passes: Vec::new(),
             now,
         }
     }
@@ -354,6 +357,7 @@ impl Sample {
             order: &self.order,
             legs,
             expiries: &self.expiries,
+            passes: &self.passes,
             to: "ana@example.org",
             language,
             templates,

@@ -172,7 +172,7 @@ impl Variables {
         }
         let passes = passes::valid(input, kind);
         for alike in passes.chunk_by(passes::are_alike).take(MAX_TICKETS - visits.len()) {
-            let visit = passes::describe(writer, alike, shown, message_id);
+            let visit = passes::describe(input, writer, alike, shown, message_id);
             shown += visit.tickets.len();
             visits.push(visit);
         }

@@ -30,6 +30,21 @@ pub(crate) fn is_cancelled(booking: &BookingView, line: &LineView) -> bool {
     line.cancelled || booking.status == BookingStatus::Cancelled
 }
 
+/// The line number of each ticket. A booking has a ticket for each person, in order of lines.
+pub(crate) fn lines_of_tickets(booking: &BookingView) -> Vec<u16> {
+    let lines = (0..).zip(&booking.lines).flat_map(|(number, line)| {
+        let visit = (&line.slot, &line.unit);
+        let persons = booking
+            .tickets
+            .iter()
+            .filter(|ticket| (&ticket.slot, &ticket.unit) == visit);
+        let alike = booking.lines.iter().filter(|other| (&other.slot, &other.unit) == visit);
+        let usual = persons.count() as u32 / alike.map(|other| other.quantity).sum::<u32>().max(1);
+        std::iter::repeat_n(number, (line.quantity * line.choice.pax.unwrap_or(usual)) as usize)
+    });
+    lines.collect()
+}
+
 /// The visits that are not cancelled, in order of time.
 pub(crate) fn remaining<'a>(legs: &[Leg<'a>]) -> Vec<Visit<'a>> {
     let of_leg = |leg| select(legs, leg, |booking, _, line| !is_cancelled(booking, line));

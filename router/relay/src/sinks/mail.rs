@@ -24,10 +24,11 @@ use futures::future::{BoxFuture, try_join_all};
 use lettre::Message;
 use rotunda_booking::answers::{AnswersQuery, FoundAnswers};
 use rotunda_booking::calendar_entries::CalendarEntry;
-use rotunda_booking::catalogue::VenueDefinition;
+use rotunda_booking::catalogue::{PassDefinition, VenueDefinition};
 use rotunda_booking::ids::TicketId;
 use rotunda_booking::orders::{Contact, LegRecord, OrderView};
 use rotunda_booking::outcome::BookingView;
+use rotunda_booking::passes::{PassAnswer, PassQuery};
 use rotunda_booking::query::{Answer, EventKind, Query};
 use rotunda_booking::relay::{FeedEvent, OrderChange, RelayAnswer, RelayQuery, SinkId, SubscriptionId};
 use rotunda_booking::time::Timestamp;
@@ -181,7 +182,12 @@ impl MailSink {
             try_join_all(legs.map(|(number, leg)| self.read_leg(leg, order.order.state.exchanges_of(number) > 0)));
         let templates = self.venues.templates(&*self.cluster, origin.venue);
         let (legs, templates) = tokio::try_join!(legs, templates).map_err(unanswered)?;
-        let expiries = match (event.view.kind, legs.first().and_then(|home| home.booking.as_ref())) {
+        let home = legs.first().and_then(|home| home.booking.as_ref());
+        let passes = match home {
+            Some(home) => self.pass_terms(home).await.map_err(unanswered)?,
+            None => Vec::new(),
+        };
+        let expiries = match (event.view.kind, home) {
             (EventKind::OrderConfirmed | EventKind::OrderContactChanged, Some(home)) => {
                 self.expiries(home).await.map_err(unanswered)?
             }
@@ -203,6 +209,7 @@ impl MailSink {
             order: &order,
             legs: &legs.collect::<Vec<_>>(),
             expiries: &expiries,
+            passes: &passes,
             to: &buyer.address,
             language: &buyer.language,
             templates: &templates,
@@ -299,6 +306,22 @@ impl MailSink {
             }
         }
         Ok(expiries)
+    }
+
+    /// The terms on which a booking has sold each kind of pass.
+    async fn pass_terms(&self, booking: &BookingView) -> Result<Vec<(String, PassDefinition)>, ClientError> {
+        let mut terms: Vec<(String, PassDefinition)> = Vec::new();
+        for good in &booking.goods {
+            let Some(pass) = good.pass else { continue };
+            let (venue, query) = (pass.id.venue, PassQuery::Pass(pass.id));
+            if terms.iter().all(|(known, _)| *known != good.good)
+                && let Answer::Pass(PassAnswer::Pass { record, .. }) =
+                    self.cluster.read(Query::Pass { venue, query }).await?
+            {
+                terms.push((record.good, record.terms));
+            }
+        }
+        Ok(terms)
     }
 
     /// The notice that a subscription was disabled. `None` if nobody asked for it, or it is out of date.

@@ -3,6 +3,7 @@
 use axum::response::Response;
 use http::StatusCode;
 use rotunda_booking::catalogue::BundleDefinition;
+use rotunda_booking::command::Channel;
 use rotunda_booking::time::{DAY, ServiceDay, Timestamp};
 use rotunda_front::call::{Call, json, no_store, unavailable};
 use rotunda_front::language::Localizer;
@@ -69,10 +70,13 @@ pub(crate) struct BundleUnit<'a> {
     /// The unit's id at each of the bundle's `venues`, in their order.
     #[schema(example = json!(["adult", "adult"]))]
     legs: &'a [String],
+    /// The channels that sell it at all of the bundle's `venues`.
+    #[schema(example = json!(["web", "counter"]))]
+    channels: Vec<&'static str>,
 }
 
 impl<'a> Bundle<'a> {
-    fn new(bundle: &'a BundleDefinition, now: Timestamp, localizer: &mut Localizer) -> Self {
+    fn new(bundle: &'a BundleDefinition, channels: &[Vec<Channel>], now: Timestamp, localizer: &mut Localizer) -> Self {
         let yesterday = ServiceDay(now.0.div_euclid(DAY) as i32 - 1);
         let coming = (0..COMING_DAYS).map(|days| yesterday.plus_days(days));
         let coming = coming
@@ -82,10 +86,11 @@ impl<'a> Bundle<'a> {
             .legs
             .iter()
             .map(|(venue, product)| BundleVenue { venue, product });
-        let units = bundle.units.iter().map(|unit| BundleUnit {
+        let units = bundle.units.iter().zip(channels).map(|(unit, channels)| BundleUnit {
             id: &unit.slug,
             price: Money::new(unit.price, &bundle.currency),
             legs: &unit.units,
+            channels: channels.iter().map(|channel| channel.as_str()).collect(),
         });
         Self {
             id: &bundle.slug,
@@ -127,10 +132,14 @@ pub(crate) async fn list(call: Call) -> Result<Response, Problem> {
         ));
     }
     let mut localizer = Localizer::of(&call.headers);
-    let bundles = found
-        .bundles
-        .values()
-        .map(|bundle| Bundle::new(bundle, state.backend.now(), &mut localizer));
+    let bundles = found.bundles.values().map(|bundle| {
+        Bundle::new(
+            bundle,
+            &found.channels[&bundle.slug],
+            state.backend.now(),
+            &mut localizer,
+        )
+    });
     let list = BundleList {
         bundles: bundles.collect(),
     };

@@ -25,6 +25,17 @@ pub(crate) struct PassVenue<'a> {
     first_entry: Option<String>,
 }
 
+/// Whom a pass admits, and to which products, as it was sold.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct PassLimits<'a> {
+    /// Ids of the products to which it admits; empty for all.
+    products: &'a [String],
+    /// Whether staff check a proof.
+    id_required: bool,
+    /// The number of people whom one scan admits together.
+    pax: u32,
+}
+
 /// The window has the days of the pass or, before it begins, those on which it can begin, in the issuer's time zone.
 pub(super) async fn details<'a>(
     call: &Call,
@@ -56,6 +67,11 @@ pub(super) async fn details<'a>(
         status: ticket_status(record.pass.status),
         pass: Some(Pass::new(&record.good, &record.name, &record.pass)),
         venues: venues.collect(),
+        limits: Some(PassLimits {
+            products: &record.terms.products,
+            id_required: record.terms.id_required,
+            pax: record.terms.pax,
+        }),
         window: Window { from, until },
         re_entry: false,
         scans: Vec::new(),

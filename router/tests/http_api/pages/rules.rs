@@ -9,12 +9,25 @@ use crate::test_router::{ADMIN, TestRouter, config, key};
 const GENERAL: &str = "venue=palace&product=general&slot=general@2026-12-01T11:00%2B01:00";
 
 async fn palace() -> TestRouter {
+    palace_with(&[]).await
+}
+
+async fn palace_with(edits: &[(&str, &str)]) -> TestRouter {
     let router = TestRouter::empty(config());
     router.cluster.raise_version(RULES_V4);
-    let file = include_str!("rules.yaml").to_owned();
+    import(&router, edits).await;
+    router
+}
+
+/// Imports `rules.yaml`. Each edit replaces the first occurrence of a text.
+async fn import(router: &TestRouter, edits: &[(&str, &str)]) {
+    let mut file = include_str!("rules.yaml").to_owned();
+    for (old, new) in edits {
+        assert!(file.contains(old), "{old}");
+        file = file.replacen(old, new, 1);
+    }
     let imported = router.put("/v1/admin/network", &[("authorization", ADMIN)], file).await;
     assert_eq!(imported.status, 200, "{:?}", imported.body);
-    router
 }
 
 /// The main part of a page.
@@ -24,6 +37,16 @@ struct Page {
 }
 
 impl Page {
+    /// The hidden fields, without the key.
+    fn fields(&self) -> String {
+        let inputs = self.html.split("type=\"hidden\" name=\"").skip(1);
+        let inputs = inputs
+            .map(|input| input.split('"').collect::<Vec<_>>())
+            .filter(|parts| parts[0] != "key");
+        let fields = inputs.map(|parts| format!("{}={}", parts[0], parts[2].replace('+', "%2B")));
+        fields.collect::<Vec<_>>().join("&")
+    }
+
     #[track_caller]
     fn has(&self, part: &str) -> &Self {
         assert!(
@@ -74,6 +97,13 @@ async fn pay(router: &TestRouter, order: &str) -> Page {
     let state = PaymentState::Authorised { capture_before: None };
     router.provider.set(number.parse().unwrap(), state);
     open(router, order).await
+}
+
+/// Holds and pays, and returns the address of the order's page.
+async fn buy(router: &TestRouter, fields: &str) -> String {
+    let order = submit(router, "/shop/en/hold", &format!("{fields}&max_total=90000"), 1).await;
+    pay(router, &order).await;
+    order
 }
 
 #[tokio::test]
@@ -227,6 +257,7 @@ async fn tickets_name_their_doors_and_a_change_keeps_the_choices() {
         tickets.words.matches("Admission Grounds: all day Halls: 11:00").count(),
         5
     );
+    tickets.has("cannot be cancelled").lacks("Fees are not refunded");
     let change = format!("{order}/change?step=check&{GENERAL}&n.family=1&n.local=1");
     let more = open(&router, &format!("{change}&n.adult=1")).await;
     more.has("1 adult, 1 family, 4 people").has("Change and pay €12.00");
@@ -272,7 +303,12 @@ async fn bundle_offers_only_days_that_fit() {
     form.has("day2=2026-12-05")
         .lacks("day2=2026-12-03")
         .lacks("day2=2026-12-06");
-    form.lacks("day=2026-12-05").lacks("Booking fee");
+    form.has("day=2026-12-05").lacks("day=2026-12-06").lacks("Booking fee");
+    let reversed = open(&router, "/pass/en/both?day=2026-12-05").await;
+    reversed
+        .has("Tour Saturday 5 December")
+        .has("Admission Friday 4 December")
+        .lacks("day2=2026-12-05");
     let with_second = |day: &str| {
         let slots = format!("slot=tour@2026-12-04T11:00%2B01:00&slot2=general@2026-12-{day}T11:00%2B01:00");
         format!("bundle=both&n.household=1&p.household=4&{slots}")
@@ -292,6 +328,133 @@ async fn bundle_offers_only_days_that_fit() {
         .has("2 visits")
         .has("4 of 4 Tour")
         .has("4 of 4 Admission");
+}
+
+#[tokio::test]
+async fn bundle_is_listed_with_what_the_web_sells() {
+    let adult = ("price: 1500", "price: 1500, channels: [counter]");
+    let family = ("price: 2500", "price: 2500, channels: [counter]");
+    for path in ["/shop/en", "/shop/en/palace"] {
+        open(&palace_with(&[adult]).await, path)
+            .await
+            .has("Tour and palace €50");
+        open(&palace_with(&[adult, family]).await, path)
+            .await
+            .lacks("Tour and palace");
+    }
+}
+
+#[tokio::test]
+async fn family_of_a_bundle_fits_all_its_products() {
+    let router = palace_with(&[("max_pax: 5", "max_pax: 4")]).await;
+    open(&router, "/pass/en/both").await.has(r#"min="3" max="4""#);
+}
+
+#[tokio::test]
+async fn visits_of_a_bundle_at_one_museum_move_together() {
+    let router = palace().await;
+    let on = |day| format!("slot=tour@{day}T11:00%2B01:00&slot2=general@{day}T12:00%2B01:00");
+    let change = buy(&router, &format!("bundle=both&n.adult=1&{}", on("2026-12-04"))).await + "/change";
+    let alone = open(&router, &format!("{change}?venue=palace&part=tour")).await;
+    alone
+        .has("day=2026-12-05")
+        .lacks("day=2026-12-06")
+        .has("change?venue=palace\"");
+    let form = open(&router, &format!("{change}?venue=palace&day=2027-01-01")).await;
+    form.has("Tour Friday 1 January").has("Admission Friday 1 January");
+    let check = open(
+        &router,
+        &format!("{change}?venue=palace&step=check&{}", on("2027-01-01")),
+    )
+    .await;
+    let changed = submit(&router, &change, &check.has("Change at no cost").fields(), 2).await;
+    open(&router, &changed)
+        .await
+        .has("1 January, 11:00")
+        .has("1 January, 12:00");
+}
+
+#[tokio::test]
+async fn visit_of_a_bundle_stays_near_those_at_other_museums() {
+    let router = palace_with(&[
+        ("{ venue: palace, product: general }", "{ venue: baths, product: day }"),
+        ("palace/general: adult", "baths/day: adult"),
+        ("- { id: household", "# "),
+    ])
+    .await;
+    let slots = "slot=tour@2026-12-04T11:00%2B01:00&slot2=day@2026-12-04T10:00%2B01:00";
+    let order = buy(&router, &format!("bundle=both&n.adult=1&{slots}")).await;
+    let form = open(&router, &format!("{order}/change?venue=palace")).await;
+    form.has("day=2026-12-05").lacks("day=2026-12-06").has("ask the museum");
+}
+
+#[tokio::test]
+async fn change_refunds_no_less_than_its_button_said() {
+    let terms = "refund: [{ until_hours_before: 72 }, { until_hours_before: 0, fee_basis_points: 5000 }]";
+    let router = palace_with(&[("refund: never", terms)]).await;
+    let change = buy(&router, &format!("{GENERAL}&n.adult=2")).await + "/change";
+    let check = format!("{change}?step=check&{GENERAL}&n.adult=1");
+    let early = open(&router, &check).await.has("get €10.00 back").fields();
+    router.cluster.advance(7 * 24 * 60);
+    open(&router, &submit(&router, &change, &early, 2).await)
+        .await
+        .has("no longer applies");
+    let late = open(&router, &check).await.has("get €5.00 back").fields();
+    for attempt in ["first", "retry"] {
+        assert!(
+            submit(&router, &change, &late, 3).await.contains("note-changed"),
+            "{attempt}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn change_tells_a_missing_extra_from_a_full_time() {
+    let router = palace_with(&[("capacity_per_slot: 100", "capacity_per_slot: 2")]).await;
+    let fifth = GENERAL.replace("12-01", "12-05");
+    let check = buy(&router, &format!("{fifth}&n.adult=1&g.punch=1")).await + "/change?step=check";
+    open(&router, &format!("{check}&{fifth}&n.adult=3"))
+        .await
+        .has("no room");
+    open(&router, &format!("{check}&{GENERAL}"))
+        .await
+        .has("An extra of your booking is not available");
+}
+
+#[tokio::test]
+async fn time_costs_its_minimum_if_the_suggestion_is_lower() {
+    let router = palace_with(&[(
+        "min_quantity: 10, prices: { adult: 800 }",
+        "days: [sat], prices: { local: 1200 }",
+    )])
+    .await;
+    open(&router, "/shop/en/palace/general/2026-12-05?n.local=1")
+        .await
+        .has("11:00 €15");
+}
+
+#[tokio::test]
+async fn sold_pass_keeps_its_limits() {
+    const FORM: &str = "/order/en/pass/palace/year";
+    const LIMITS: &str = "Only for: Tour. It admits up to 4 people together. Bring proof";
+    let router = palace_with(&[("days: 365", "days: 365, products: [tour], pax: 4, id_required: true")]).await;
+    open(&router, FORM).await.has(LIMITS);
+    let order = submit(&router, FORM, "g.year=1", 1).await;
+    pay(&router, &order).await;
+    import(&router, &[]).await;
+    open(&router.second_router(&config()), &order).await.has(LIMITS);
+}
+
+#[tokio::test]
+async fn private_slot_and_closing_gates_are_stated() {
+    const CLOSES: &str = "Entry closes 10 min before the start.";
+    let router = palace_with(&[("min_notice_hours: 48", "private: true, entry_closes_minutes_before: 10")]).await;
+    open(&router, "/shop/en/palace/tour")
+        .await
+        .has("Your group has this time to itself.")
+        .has(CLOSES);
+    let order = buy(&router, &format!("{}&n.adult=1", GENERAL.replace("general", "tour"))).await;
+    open(&router, &order).await.has(CLOSES);
 }
 
 #[tokio::test]

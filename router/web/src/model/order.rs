@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use rotunda_languages::terms::Rule;
 use serde::Deserialize;
 
-use super::{FeeLine, GoodKind, Moment, Money, Parsed, SoldPass};
+use super::{FeeLine, GoodKind, Moment, Money, Parsed, PassLimits, SoldPass};
 
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
@@ -150,6 +150,9 @@ pub(crate) struct GoodLine {
     /// The museums that admit the pass. Only the order's page looks them up.
     #[serde(skip)]
     pub(crate) venues: Vec<String>,
+    /// Looked up with `venues`.
+    #[serde(skip)]
+    pub(crate) limits: PassLimits,
 }
 
 #[derive(Debug, Deserialize)]

@@ -93,3 +93,13 @@ pub(crate) struct SoldPass {
     pub(crate) first_day: Option<Parsed<Date>>,
     pub(crate) last_day: Option<Parsed<Date>>,
 }
+
+/// Whom a pass admits, and to which products.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct PassLimits {
+    /// Empty for all.
+    pub(crate) products: Vec<String>,
+    pub(crate) id_required: bool,
+    pub(crate) pax: u32,
+}

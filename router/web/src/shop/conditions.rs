@@ -1,7 +1,7 @@
 //! The sentences about an offer that a visitor needs before the sale: where it is sold, how early, and on which terms.
 
 use maud::{Markup, html};
-use rotunda_languages::terms::{ProductRules, Rule};
+use rotunda_languages::terms::ProductRules;
 use rotunda_languages::{Language, t};
 
 use super::offer::{Offer, Stop};
@@ -55,13 +55,12 @@ pub(super) fn terms(language: &Language, offer: &Offer) -> Markup {
         change: product.change.clone(),
     };
     let products: Vec<_> = offer.stops.iter().map(rules).collect();
-    let is_final = matches!(products[0].refund, Some(Rule::Never(_)));
     html! {
         @for product in offer.stops.iter().map(|stop| &stop.product) {
             @if product.private { p { (t!(language, "private-slot")) } }
             @if let Some(minutes) = product.entry_closes_minutes_before { p { (language.entry_closes(minutes)) } }
         }
         @for text in language.terms_of_order(&products, offer.pass.is_some(), offer.currency()) { p { (text) } }
-        @if !is_final && fees::of(offer).next().is_some() { p { (t!(language, "terms-fees-stay")) } }
+        @if let Some(text) = fees::of(offer).next().and_then(|_| language.fees_stay(&products)) { p { (text) } }
     }
 }

@@ -10,7 +10,7 @@ use super::prices::{self, Party};
 use super::schedule::Schedule;
 use super::selection::{DayChoice, Selection, field_name};
 use super::times::Times;
-use super::visit::{Visit, new_key, with_query};
+use super::visit::{Fields, Visit, new_key, with_query};
 use super::{Outcome, conditions, month, people, release};
 use crate::api::Failure;
 use crate::model::{Day, Good, WEB};
@@ -169,12 +169,16 @@ impl<'a> Form<'a> {
         }
     }
 
+    /// The fields with the day that each calendar shows.
+    pub(super) fn day_fields(&self) -> Fields {
+        let days = self.schedules.iter().enumerate();
+        days.filter_map(|(index, schedule)| Some((field_name("day", index), schedule.day?.to_string())))
+            .collect()
+    }
+
     /// The element `form` with its hidden fields. `shop.js` draws a key if there is none.
     fn element(&self, key: Option<&str>, content: &Markup) -> Markup {
-        let mut fields = self.offer.fields();
-        for (index, schedule) in self.schedules.iter().enumerate() {
-            fields.extend(schedule.day.map(|day| (field_name("day", index), day.to_string())));
-        }
+        let mut fields = [self.offer.fields(), self.day_fields()].concat();
         fields.extend(key.map(|key| ("key".to_owned(), key.to_owned())));
         html! {
             form #choice method="post" action={ "/shop/" (self.visit.language.tag) "/hold" } target=[top(self.visit)] {
@@ -200,10 +204,10 @@ impl<'a> Form<'a> {
     fn question(&self, index: usize, [alone, at_museum, for_product]: [&str; 3]) -> String {
         let (language, stop) = (self.visit.language, &self.offer.stops[index]);
         match self.offer.pass {
-            None => t!(language, alone),
-            Some(_) if self.offer.shares_museum(index) => {
+            _ if self.offer.shares_museum(index) => {
                 t!(language, for_product, product = language.isolate(&stop.product.name))
             }
+            None => t!(language, alone),
             Some(_) => t!(language, at_museum, museum = language.isolate(&stop.venue.name)),
         }
         .into_owned()

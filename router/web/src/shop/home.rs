@@ -8,7 +8,7 @@ use rotunda_languages::t;
 use super::layout::{Frame, hidden, top, venue_name};
 use super::visit::{Visit, with_query};
 use super::{Outcome, opening, plate};
-use crate::model::{Bundle, Venue, VenuePage};
+use crate::model::{Bundle, Venue, VenuePage, WEB};
 use crate::response::Caching;
 
 /// Museums on one page.
@@ -99,7 +99,7 @@ fn museum(visit: &Visit<'_>, venue: &Venue) -> Markup {
     }
 }
 
-/// The label of a pass, if all its museums are among `venues` and its dates are not over.
+/// The label of a pass, if it is sold online, all its museums are among `venues` and its dates are not over.
 pub(super) fn pass(visit: &Visit<'_>, bundle: &Bundle, venues: &[&Venue]) -> Option<Markup> {
     let language = visit.language;
     let find = |id: &str| venues.iter().copied().find(|venue| venue.id == id);
@@ -113,7 +113,11 @@ pub(super) fn pass(visit: &Visit<'_>, bundle: &Bundle, venues: &[&Venue]) -> Opt
         .collect::<Option<_>>()?;
     let mut seen = BTreeSet::new();
     venues.retain(|venue| seen.insert(venue.id.clone()));
-    let price = language.price(bundle.units.first()?.price.amount, venues.first()?.currency());
+    let unit = bundle
+        .units
+        .iter()
+        .find(|unit| unit.channels.iter().any(|channel| channel == WEB))?;
+    let price = language.price(unit.price.amount, venues.first()?.currency());
     Some(html! {
         li {
             a href={ "/pass/" (language.tag) "/" (bundle.id) } target=[top(visit)] {

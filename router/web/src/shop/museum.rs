@@ -7,7 +7,7 @@ use super::layout::{Frame, catalogue_text, network_link, venue_name};
 use super::offer::sale_begins;
 use super::visit::Visit;
 use super::{Outcome, conditions, gift_card, home, opening, passes, plate, prices};
-use crate::model::{BundleVenue, Per, Product, Venue, WEB};
+use crate::model::{Per, Product, Venue, WEB};
 use crate::response::Caching;
 
 pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
@@ -28,9 +28,6 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     // The museum goes on selling while the shards of other museums are down, then without their passes.
     let mut bundles = visit.bundles().await.unwrap_or_default();
     bundles.retain(|bundle| bundle.venues.iter().any(|leg| leg.venue == venue.id));
-    let is_offline =
-        |leg: &BundleVenue| leg.venue == venue.id && elsewhere.iter().any(|product| product.id == leg.product);
-    bundles.retain(|bundle| !bundle.venues.iter().any(is_offline));
     let mut partners: Vec<Venue> = Vec::new();
     for leg in bundles.iter().flat_map(|bundle| &bundle.venues) {
         if leg.venue != venue.id && partners.iter().all(|known| known.id != leg.venue) {

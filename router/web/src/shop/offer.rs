@@ -1,10 +1,12 @@
 //! What a form sells: one product of a museum, or a bundle of several. Pages call a bundle a pass.
 
 use jiff::Timestamp;
+use jiff::civil::Date;
 use maud::{Markup, html};
 use rotunda_languages::{Currency, Language, t};
 
 use super::layout::catalogue_text;
+use super::opening;
 use super::visit::{Fields, Visit};
 use super::window::Window;
 use crate::api::Failure;
@@ -17,7 +19,11 @@ pub(super) struct Stop {
 }
 
 impl Stop {
-    async fn load(visit: &Visit<'_>, venue: &str, product: &str) -> Result<Self, Failure> {
+    pub(super) fn today(&self, visit: &Visit<'_>) -> Date {
+        opening::service_day(&self.venue, self.venue.local(visit.now).datetime())
+    }
+
+    pub(super) async fn load(visit: &Visit<'_>, venue: &str, product: &str) -> Result<Self, Failure> {
         let venue = visit.venue(venue).await?;
         let products = visit.products(&venue.id).await?;
         let product = products.into_iter().find(|known| known.id == product);
@@ -90,11 +96,20 @@ impl Offer {
                 at_first.is_some_and(|id| own.accompanied_by.contains(id))
             });
             let allowance = |other: &BundleUnit| Some((other.id.clone(), *own.max_per.get(other.legs.first()?)?));
+            let mut legs = stops.iter().zip(&unit.legs);
+            let sizes = legs.try_fold((0, u32::MAX), |(min, max), (stop, id)| {
+                let own = stop.product.units.iter().find(|own| own.id == *id)?;
+                Some((own.pax.max(min), own.max_pax?.min(max)))
+            });
+            // Without a size that all products allow, each has its usual one.
+            let sizes = sizes.filter(|(min, max)| min <= max);
             // An order of a pass cannot carry a claim.
             own.requires.is_none().then(|| Unit {
                 id: unit.id.clone(),
                 price: unit.price,
                 suggested_price: None,
+                pax: sizes.map_or(own.pax, |(min, _)| min),
+                max_pax: sizes.map(|(_, max)| max),
                 max_per: bundle.units.iter().filter_map(allowance).collect(),
                 accompanied_by: companions.map(|other| other.id.clone()).collect(),
                 ..own.clone()
@@ -102,7 +117,7 @@ impl Offer {
         });
         Ok(Self {
             units: units.collect(),
-            window: Window::of(&bundle),
+            window: Window::of(&bundle, stops[0].today(visit), []),
             pass: Some((bundle.id, bundle.name)),
             stops,
             goods: Vec::new(),

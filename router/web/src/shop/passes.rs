@@ -10,7 +10,7 @@ use super::layout::{Frame, Mistake, catalogue_text, hidden, send_status, summary
 use super::visit::{Visit, new_key, with_query};
 use super::{Outcome, form};
 use crate::api::Failure;
-use crate::model::{Good, GoodKind, Product, Venue, VenuePage};
+use crate::model::{Good, GoodKind, PassLimits, Product, Venue, VenuePage};
 
 /// An order has at most this many lines of goods, and each pass is one.
 const MAX_PASSES: u32 = 32;
@@ -99,7 +99,7 @@ pub(super) fn where_valid(visit: &Visit<'_>, ids: &[String], known: &[Venue]) ->
 }
 
 /// Names the products to which a pass is limited, its persons, and the need for a proof. `products` are those of its seller.
-pub(super) fn restrictions(visit: &Visit<'_>, pass: &Good, products: &[Product]) -> Markup {
+pub(super) fn restrictions(visit: &Visit<'_>, pass: &PassLimits, products: &[Product]) -> Markup {
     let language = visit.language;
     let names = pass.products.iter().map(|id| {
         let product = products.iter().find(|product| product.id == *id);
@@ -158,7 +158,7 @@ pub(super) async fn show(visit: &Visit<'_>) -> Outcome {
     let (known, products) = (museums(visit, &venue, &ids).await, visit.products(&venue.id).await?);
     let rules = |pass: &Good| {
         html! {
-            p { (language.pass_rules(&validity(visit, &venue, pass))) (restrictions(visit, pass, &products)) }
+            p { (language.pass_rules(&validity(visit, &venue, pass))) (restrictions(visit, &pass.limits, &products)) }
             (where_valid(visit, &pass.venues, &known))
         }
     };

@@ -141,10 +141,11 @@ impl Party<'_> {
     /// The price and the number of each of the party's units.
     fn tickets(&self, slot: Option<&Slot>) -> impl Iterator<Item = (i64, u32)> {
         let price = move |unit: &Unit| {
-            self.selection
-                .choices
-                .amount(unit)
-                .unwrap_or_else(|| of_unit(unit, slot))
+            let (named, listed) = (self.selection.choices.amount(unit), of_unit(unit, slot));
+            // A slot's price is the least that a visitor can name.
+            named
+                .filter(|named| slot.is_none() || *named > listed)
+                .unwrap_or(listed)
         };
         self.selection
             .tickets(self.offer)

@@ -4,7 +4,6 @@ use jiff::ToSpan as _;
 use jiff::civil::Date;
 
 use super::offer::{Offer, Stop};
-use super::opening;
 use super::prices::Party;
 use super::selection::{DayChoice, Selection};
 use super::visit::Visit;
@@ -33,6 +32,7 @@ impl Schedule {
     pub(super) async fn of(visit: &Visit<'_>, offer: &Offer, selection: &Selection) -> Result<Vec<Self>, Failure> {
         let (mut schedules, mut window) = (Vec::new(), offer.window.clone());
         for (stop, when) in offer.stops.iter().zip(&selection.when) {
+            window.has_next = schedules.len() + 1 < offer.stops.len();
             let schedule = Self::load(visit, stop, when.day, &window, Party { offer, selection }).await?;
             if let Some(day) = schedule.day {
                 window.choose(day);
@@ -49,7 +49,7 @@ impl Schedule {
         window: &Window,
         party: Party<'_>,
     ) -> Result<Self, Failure> {
-        let today = opening::service_day(&stop.venue, stop.venue.local(visit.now).datetime());
+        let today = stop.today(visit);
         let year = today.saturating_add(365.days());
         let last = match choice {
             _ if stop.product.release.is_empty() => {

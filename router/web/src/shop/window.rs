@@ -3,25 +3,41 @@
 use jiff::civil::Date;
 use rotunda_languages::{Language, t};
 
-use crate::model::{Bundle, Parsed};
+use crate::model::Bundle;
 
 /// The days that remain for a further visit. The default allows all.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Window {
     within_days: Option<u32>,
     /// The days on which the earliest visit can be.
-    dates: Option<Vec<Parsed<Date>>>,
+    dates: Option<Vec<Date>>,
     /// The earliest and the latest day of the visits so far.
     chosen: Option<(Date, Date)>,
+    /// Whether another visit is chosen after this one, and can still be the earliest.
+    pub(super) has_next: bool,
 }
 
 impl Window {
-    pub(super) fn of(bundle: &Bundle) -> Self {
-        Self {
+    /// `fixed` has the days of the visits that a change leaves as they are.
+    pub(super) fn of(bundle: &Bundle, today: Date, fixed: impl IntoIterator<Item = Date>) -> Self {
+        let mut window = Self {
             within_days: bundle.within_days,
-            dates: bundle.coming_dates.clone(),
-            chosen: None,
+            ..Self::default()
+        };
+        fixed.into_iter().for_each(|day| window.choose(day));
+        // A visit in the past stays the earliest, and `coming_dates` may not have its day.
+        if window.chosen.is_none_or(|(first, _)| first >= today) {
+            let dates = bundle.coming_dates.as_ref();
+            window.dates = dates.map(|dates| dates.iter().map(|date| date.0).filter(|date| *date >= today).collect());
         }
+        window
+    }
+
+    /// The last day up to `day` on which the earliest visit can be.
+    fn date_until(&self, day: Date) -> Option<Date> {
+        self.dates
+            .as_ref()
+            .map_or(Some(day), |dates| dates.iter().copied().rfind(|date| *date <= day))
     }
 
     fn span_with(&self, day: Date) -> (Date, Date) {
@@ -31,9 +47,10 @@ impl Window {
 
     pub(super) fn allows(&self, day: Date) -> bool {
         let (first, last) = self.span_with(day);
-        self.within_days
-            .is_none_or(|days| (last - first).get_days().unsigned_abs() < days)
-            && self.dates.as_ref().is_none_or(|dates| dates.contains(&Parsed(first)))
+        self.date_until(first).is_some_and(|date| match self.within_days {
+            Some(days) => (date == first || self.has_next) && (last - date).get_days().unsigned_abs() < days,
+            None => date == first,
+        })
     }
 
     pub(super) fn choose(&mut self, day: Date) {
@@ -42,7 +59,9 @@ impl Window {
 
     /// The day at which the next calendar opens, if earlier visits limit it.
     pub(super) fn start(&self) -> Option<Date> {
-        self.within_days.and(self.chosen).map(|(first, _)| first)
+        self.within_days
+            .and(self.chosen)
+            .and_then(|(first, _)| self.date_until(first))
     }
 
     /// The bundle's rules in words; `None` if it has none.

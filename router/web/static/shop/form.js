@@ -74,6 +74,32 @@ function money({ dataset }, amount, isShort) {
   return dataset.template?.replace(GAP, text);
 }
 
+/** @param {HTMLInputElement} input */
+const isUntouched = ({ value, placeholder }) => value === placeholder;
+
+/**
+ * The price that the visitor has typed, or else the catalogue's suggestion.
+ * @param {HTMLInputElement} input
+ */
+function wishOf(input) {
+  const suggested = (input.dataset.suggested ??= input.placeholder);
+  return amountOf((!isUntouched(input) && input.value.trim()) || suggested, Number(input.dataset.digits));
+}
+
+/**
+ * Raises each untouched suggestion to the minimum at a time.
+ * @param {HTMLElement} time
+ */
+function suggestAt(time) {
+  for (const input of choices.filter((input) => input.placeholder && isUntouched(input))) {
+    const least = Number(new URLSearchParams(time.dataset.prices).get(input.name.replace('a.', 'n.')));
+    const digits = Number(input.dataset.digits);
+    const text = least > wishOf(input) ? (least / 10 ** digits).toFixed(digits) : input.dataset.suggested;
+    if (text === input.value || input.matches(':focus')) continue;
+    Object.assign(input, { value: text, defaultValue: text, placeholder: text });
+  }
+}
+
 /**
  * What the party pays at a time, or else by the list prices. `fees.rs` adds the fees by the same rule.
  * @param {HTMLElement | null} time
@@ -82,8 +108,8 @@ function totalAt(time) {
   const prices = new URLSearchParams(time?.dataset.prices);
   const tickets = numbers.map((input) => {
     const named = choices.find(({ name }) => name === input.name.replace('n.', 'a.'));
-    const own = named && amountOf(named.value.trim() || named.placeholder, Number(named.dataset.digits));
-    return { count: countOf(input), price: own ?? Number(prices.get(input.name) ?? input.dataset.price) };
+    const price = Number(prices.get(input.name) ?? input.dataset.price);
+    return { count: countOf(input), price: named ? Math.max(wishOf(named), time ? price : 0) : price };
   });
   let total = tickets.reduce((sum, { count, price }) => sum + count * price, 0);
   for (const { dataset } of /** @type {NodeListOf<HTMLElement>} */ (form.querySelectorAll('[data-fee]'))) {
@@ -123,6 +149,7 @@ function showPrices() {
   const chosen = /** @type {HTMLElement | null} */ (
     arePricesKnown ? form.querySelector(':checked + span .price') : null
   );
+  if (chosen) suggestAt(chosen);
   const total = document.getElementById('total');
   const goods = extras.reduce((sum, input) => sum + extraOf(input, Number(total?.dataset.digits)), 0);
   if (total) write(total, limit && !chosen ? '–' : money(total, totalAt(chosen) + goods));

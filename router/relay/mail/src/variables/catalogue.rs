@@ -138,7 +138,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// `€28.00`, or `free`. All legs of an order have the same currency.
+    /// All legs of an order have the same currency.
     pub(super) fn currency(&self) -> Currency<'_> {
         Currency {
             code: &self.venue.currency,
@@ -146,6 +146,7 @@ impl<'a> Writer<'a> {
         }
     }
 
+    /// `€28.00`, or `free`.
     pub(super) fn money(&self, amount: i64) -> String {
         let currency = self.currency();
         match amount {

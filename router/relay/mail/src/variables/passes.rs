@@ -36,9 +36,19 @@ pub(super) fn are_alike(one: &Pass<'_>, other: &Pass<'_>) -> bool {
 }
 
 /// Describes passes that [`are_alike`], in a mail that has `earlier` tickets already.
-pub(super) fn describe(writer: &Writer<'_>, passes: &[Pass<'_>], earlier: usize, message_id: &str) -> VisitVariables {
+pub(super) fn describe(
+    input: &Input<'_>,
+    writer: &Writer<'_>,
+    passes: &[Pass<'_>],
+    earlier: usize,
+    message_id: &str,
+) -> VisitVariables {
     let (language, venue, (good, first, _)) = (writer.language, writer.venue, passes[0]);
-    let known = venue.good(&good.good).and_then(|good| good.pass.as_ref());
+    let known = input
+        .passes
+        .iter()
+        .find(|(id, _)| *id == good.good)
+        .map(|(_, terms)| terms);
     let validity = validity(&first.validity, known.is_none_or(|pass| pass.venues.len() > 1));
     // A mail has only the catalogues of its order, and so not the names of other museums.
     let museums = match known.is_some_and(|pass| pass.venues == [venue.slug.as_str()]) {

@@ -23,7 +23,7 @@ pub(super) fn stated(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>) ->
         parts.extend(Some(default_terms(input, news, writer)).filter(|text| !text.is_empty()));
     }
     if !parts.is_empty() && input.legs.iter().any(|leg| paid_fees(leg) > 0) {
-        parts.push(t!(language, "terms-fees-stay").into_owned());
+        parts.extend(language.fees_stay(&products));
     }
     parts.join(" ")
 }

@@ -1,7 +1,9 @@
 //! Fees, family tickets, doors and passes in mail.
 
-use rotunda_booking::catalogue::{Channels, Door, DoorValidity, Fee, GoodKind, Per};
-use rotunda_booking::goods::GoodView;
+use rotunda_booking::catalogue::{
+    Channels, Door, DoorValidity, Fee, GoodKind, PassDefinition, PassEntries, PassStart, Per,
+};
+use rotunda_booking::goods::{FIRST_LINE, GoodView};
 use rotunda_booking::ids::TicketId;
 use rotunda_booking::outcome::TicketStatus;
 use rotunda_booking::passes::{FIRST_NUMBER, PassView, Validity};
@@ -107,12 +109,16 @@ fn tickets_name_product_doors_and_the_size_of_a_family() {
         door("Grounds", DoorValidity::Day),
         door("Halls & towers", DoorValidity::Slot),
     ];
+    sample.legs[0].venue.products[0].schedule.entry_closes_minutes_before = Some(0);
     let line = &mut sample.legs[0].booking.lines[0];
     (line.unit, line.choice.pax) = ("family".to_owned(), Some(4));
     let mail = english(&sample);
     assert_has(
         &mail.text,
-        &["Grounds: all day\nHalls & towers: 11:00", "2 families, 8 people"],
+        &[
+            "Grounds: all day\nHalls & towers: 11:00\nLatecomers are not admitted.",
+            "2 families, 8 people",
+        ],
     );
     let caption = "General admission</span><br>Grounds: all day<br>Halls &amp; towers: 11:00";
     assert_eq!(mail.html.matches(caption).count(), 3);
@@ -148,4 +154,48 @@ fn passes_count_towards_the_limit_of_codes() {
     ));
     assert_has(&mail.text, &["20 of your 22 tickets"]);
     assert_eq!(mail.images.len(), 20);
+}
+
+#[test]
+fn pass_is_described_as_it_was_sold() {
+    let mut sample = with_passes(sold(), &[(TicketStatus::Valid, None)]);
+    let terms = PassDefinition {
+        venues: vec![tides().slug],
+        products: vec!["general".to_owned()],
+        use_within_days: 365,
+        days: 3,
+        valid_from: PassStart::FirstScan,
+        entries: PassEntries::OncePerVenue,
+        id_required: true,
+        pax: 4,
+    };
+    sample.passes = vec![("three-days".to_owned(), terms)];
+    assert_has(
+        &english(&sample).text,
+        &["Only for: General admission.", "up to 4 people", "Bring proof"],
+    );
+}
+
+#[test]
+fn refund_of_a_used_pass_is_not_promised() {
+    let sample = with_passes(sold(), &[(TicketStatus::Valid, None), (TicketStatus::Valid, Some(13))]);
+    assert_has(&english(&sample).text, &["€67.00 back"]);
+}
+
+#[test]
+fn refund_of_single_tickets_lists_only_those() {
+    let refund = |sample: Sample, line: u16, tickets: &[usize], goods: &[u16]| {
+        let tickets = tickets
+            .iter()
+            .map(|at| sample.legs[0].booking.tickets[*at].id)
+            .collect();
+        let mut sample = sample.cancelled(0, &[&[line], goods].concat(), false);
+        let cancellation = sample.order.order.state.cancellations.last_mut().unwrap();
+        (cancellation.lines, cancellation.overruled) = (goods.to_vec(), Some(tickets));
+        sample
+    };
+    let with_good = refund(sold().with_goods(), 1, &[2], &[FIRST_LINE]);
+    assert_has(&english(&with_good).text, &["1 child"]);
+    let second = english(&refund(with_good, 0, &[0, 1], &[])).text;
+    assert!(second.contains("2 adults") && !second.contains("1 child"), "{second}");
 }

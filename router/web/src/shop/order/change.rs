@@ -1,7 +1,10 @@
 //! Changes the day, the time or the people of a paid order at one museum: a form, a page that names the difference in
 //! price, and the exchange itself.
 
-use maud::html;
+use std::collections::BTreeSet;
+
+use jiff::civil::Date;
+use maud::{Markup, html};
 use rotunda_languages::t;
 use rotunda_languages::terms::Rule;
 use serde::Deserialize;
@@ -14,12 +17,16 @@ use crate::model::{Money, Order};
 use crate::response::Response;
 use crate::shop::form::Form;
 use crate::shop::layout::{Frame, Mistake, hidden, send_status, summary, venue_name};
-use crate::shop::offer::Offer;
+use crate::shop::offer::{Offer, Stop};
 use crate::shop::prices::Party;
-use crate::shop::selection::{DayChoice, Selection};
+use crate::shop::selection::{DayChoice, Selection, When, field_name};
 use crate::shop::times::Times;
 use crate::shop::visit::{Fields, Visit, new_key, with_query};
+use crate::shop::window::Window;
 use crate::shop::{Outcome, month, opening};
+
+/// The field with the difference in price that the visitor saw, in minor units.
+const DIFFERENCE: &str = "difference";
 
 #[derive(Deserialize)]
 struct Quote {
@@ -30,7 +37,8 @@ struct Quote {
 /// The places of an order at one museum, and what the visitor wants instead.
 struct Change<'a> {
     purchase: &'a Purchase,
-    entry: Entry<'a>,
+    /// One for each stop of the offer. Only a bundle has several.
+    entries: Vec<Entry<'a>>,
     offer: Offer,
     selection: Selection,
     /// The number of tickets that the order has for each unit of the offer.
@@ -42,20 +50,34 @@ struct Change<'a> {
 }
 
 impl<'a> Change<'a> {
-    /// `None` if the order has places at several museums and the request names none of them.
+    /// `None` if the order has several visits and the request names no museum.
     async fn of(visit: &Visit<'_>, purchase: &'a Purchase) -> Result<Option<Self>, Failure> {
         let mut entries = purchase.entries();
         entries.retain(|entry| visit.field("venue").is_none_or(|venue| entry.venue.id == venue));
-        // The products of a bundle move one by one, also at one museum.
+        // The products of a bundle at one museum move together, unless the request names one.
         let is_bundle = purchase.order.bundle.is_some();
         let part = visit.field("part").filter(|_| is_bundle);
         entries.retain(|entry| part.is_none_or(|part| entry.items[0].product == part));
         let is_one_slot = entries.len() == 1;
-        entries.dedup_by_key(|entry| (&entry.venue.id, is_bundle.then(|| entry.items[0].product.clone())));
-        let Ok([entry]) = <[_; 1]>::try_from(entries) else {
+        let mut seen = BTreeSet::new();
+        entries.retain(|entry| {
+            seen.insert((
+                entry.venue.id.clone(),
+                is_bundle.then(|| entry.items[0].product.clone()),
+            ))
+        });
+        let Some(entry) = entries
+            .first()
+            .filter(|_| entries.len() == 1 || visit.field("venue").is_some())
+        else {
             return Ok(None);
         };
-        let offer = Offer::of_product(visit, &entry.venue.id, &entry.items[0].product).await?;
+        let mut offer = Offer::of_product(visit, &entry.venue.id, &entry.items[0].product).await?;
+        for other in &entries[1..] {
+            offer
+                .stops
+                .push(Stop::load(visit, &other.venue.id, &other.items[0].product).await?);
+        }
         let count = |unit: &str| {
             entry
                 .items
@@ -73,14 +95,15 @@ impl<'a> Change<'a> {
             selection.party.clone_from(&present);
         }
         let keeps_choices = selection.choices.default_to(&entry.items, &offer.units);
-        let when = &mut selection.when[0];
-        if when.day == DayChoice::First {
-            when.day = DayChoice::Day(opening::service_day(entry.venue, entry.start().local));
-            when.slot = Some(entry.slot().to_owned());
+        for (when, entry) in selection.when.iter_mut().zip(&entries) {
+            if when.day == DayChoice::First {
+                when.day = DayChoice::Day(opening::service_day(entry.venue, entry.start().local));
+                when.slot = Some(entry.slot().to_owned());
+            }
         }
         Ok(Some(Self {
             purchase,
-            entry,
+            entries,
             offer,
             selection,
             present,
@@ -89,9 +112,32 @@ impl<'a> Change<'a> {
         }))
     }
 
+    /// Limits the calendars to the days that the order's bundle allows. `visits` are all those of the order.
+    async fn limit_days(&mut self, visit: &Visit<'_>, visits: &[(String, String, Date)]) {
+        let Some(id) = &self.purchase.order.bundle else { return };
+        // The API checks the days too, so the form works without the bundle.
+        let bundles = visit.bundles().await.unwrap_or_default();
+        let Some(bundle) = bundles.iter().find(|bundle| bundle.id == *id) else {
+            return;
+        };
+        let stays = |(venue, product, _): &&(String, String, Date)| {
+            !self
+                .offer
+                .stops
+                .iter()
+                .any(|stop| stop.venue.id == *venue && stop.product.id == *product)
+        };
+        let fixed = visits.iter().filter(stays).map(|(.., day)| *day);
+        self.offer.window = Window::of(bundle, self.offer.stops[0].today(visit), fixed);
+    }
+
+    fn place(&self) -> Fields {
+        place(self.purchase, &self.entries)
+    }
+
     fn fields(&self) -> Fields {
         let mut fields = self.selection.fields(&self.offer);
-        fields.extend(place(self.purchase, &self.entry));
+        fields.extend(self.place());
         fields
     }
 
@@ -105,9 +151,43 @@ impl<'a> Change<'a> {
 
     /// The body of the request that exchanges the places.
     fn request(&self, keeps_people: bool) -> serde_json::Value {
-        match keeps_people {
-            true => json!({ "venue": self.entry.venue.id, "slot": self.selection.when[0].slot }),
-            false => json!({ "venue": self.entry.venue.id, "lines": self.selection.lines(&self.offer) }),
+        let venue = &self.offer.home().id;
+        let slots: Vec<_> = self.selection.when.iter().map(|when| &when.slot).collect();
+        match (keeps_people, &slots[..]) {
+            (true, [slot]) => json!({ "venue": venue, "slot": slot }),
+            (true, _) => json!({ "venue": venue, "slots": slots }),
+            (false, _) => json!({ "venue": venue, "lines": self.selection.lines(&self.offer) }),
+        }
+    }
+
+    async fn quote(&self, visit: &Visit<'_>, keeps_people: bool) -> Result<Quote, Failure> {
+        let mut request = self.request(keeps_people);
+        request["dry_run"] = true.into();
+        command(visit, "rebook", &request).await
+    }
+
+    /// The code for [`mistake`]. A refusal because of a good has the codes of a slot, but names no field.
+    fn reason<'r>(&self, refusal: &'r Refusal) -> &'r str {
+        let is_about_goods = refusal.pointer().is_empty() && self.purchase.remaining_goods().next().is_some();
+        match refusal.code.as_str() {
+            "sold_out" | "not_on_sale" if is_about_goods => "goods",
+            code => code,
+        }
+    }
+
+    /// The bundle's rule for its days, and how to get days that the other visits rule out.
+    fn rule_of_days(&self, visit: &Visit<'_>) -> Markup {
+        let (language, window) = (visit.language, &self.offer.window);
+        html! {
+            @if let Some(text) = window.sentences(language) {
+                p {
+                    (text)
+                    @if self.purchase.museums.len() > 1 { " " (t!(language, "change-ask-museum")) }
+                }
+                @if self.entries.len() == 1 && self.purchase.entries().iter().filter(|entry| entry.venue.id == self.offer.home().id).count() > 1 {
+                    p.row { a.button href=(with_query(visit.path(), &[("venue", &self.offer.home().id)])) { (t!(language, "change-together")) } }
+                }
+            }
         }
     }
 
@@ -115,37 +195,50 @@ impl<'a> Change<'a> {
         let language = visit.language;
         Frame {
             bar: html! { a href=(super::address(visit, &self.purchase.order.id)) { (t!(language, "your-tickets")) } },
-            ..Frame::of(visit, self.entry.venue, t!(language, "change-visit"))
+            ..Frame::of(visit, self.entries[0].venue, t!(language, "change-visit"))
         }
     }
 
     async fn form(&self, visit: &Visit<'_>, mistakes: &[Mistake]) -> Outcome {
         let language = visit.language;
         let form = Form::load(visit, &self.offer, &self.selection).await?;
-        let link = |day: DayChoice| {
-            let mut fields = self.selection.party_fields(&self.offer);
-            fields.extend(place(self.purchase, &self.entry));
-            fields.extend(day.text().map(|day| ("day".to_owned(), day)));
-            with_query(visit.path(), &fields)
+        let calendar = |index: usize, label: &str| {
+            let link = |day: DayChoice| {
+                let mut selection = self.selection.clone();
+                selection.when[index] = When { day, slot: None };
+                with_query(visit.path(), &[self.place(), selection.fields(&self.offer)].concat())
+            };
+            month::table(language, label, &form.schedules[index], &link)
         };
-        let times = Times {
-            own: Some(self.entry.slot()),
+        let times = |index: usize| Times {
+            own: Some(self.entries[index].slot()),
             // The next page names the difference in price.
             party: None,
-            ..form.times(0)
+            ..form.times(index)
         };
-        let day = form.schedules[0].day.map(|day| day.to_string()).unwrap_or_default();
         let main = html! {
             (summary(language, mistakes))
-            section #day {
-                h1 { (t!(language, "change-visit")) " " (form.day_answer(0)) }
-                (month::table(language, &t!(language, "day"), &form.schedules[0], &link))
+            @if self.entries.len() == 1 {
+                section #day {
+                    h1 { (t!(language, "change-visit")) " " (form.day_answer(0)) }
+                    (self.rule_of_days(visit))
+                    (calendar(0, &t!(language, "day")))
+                }
+            } @else {
+                h1 { (t!(language, "change-visit")) }
+                (self.rule_of_days(visit))
+                @for (index, entry) in self.entries.iter().enumerate() {
+                    section id=(field_name("day", index)) {
+                        h2 { (entry.product_heading(language)) " " (form.day_answer(index)) }
+                        (calendar(index, &t!(language, "day-for", product = language.isolate(entry.product_name()))))
+                    }
+                }
             }
             form #choice action=(visit.path()) {
-                (hidden(&place(self.purchase, &self.entry)))
-                (hidden(&[("day", day.as_str()), ("step", "check")]))
+                (hidden(&[self.place(), form.day_fields()].concat()))
+                (hidden(&[("step", "check")]))
                 @if self.may_change_people { (form.people()) }
-                (form.time(&times))
+                @for index in 0..self.entries.len() { (form.time(&times(index))) }
                 div.pay {
                     button.main { (t!(language, "continue")) }
                     p.quiet { (t!(language, "price-next")) }
@@ -163,14 +256,15 @@ impl<'a> Change<'a> {
         let difference = quote.difference.amount;
         let (language, offer) = (visit.language, &self.offer);
         let amount = language.money(difference.saturating_abs(), self.purchase.currency());
-        let product = &offer.stops[0].product;
-        let new_when = self.selection.when[0]
-            .starts_at()
-            .map(|start| super::when(language, Some(product), start));
         let selection = &self.selection;
-        let new_party = language.list(Party { offer, selection }.counted(language));
-        let old_party = language.list(self.entry.items.iter().map(|item| self.entry.counted(language, item)));
+        let old_party = |entry: &Entry<'_>| language.list(entry.items.iter().map(|item| entry.counted(language, item)));
+        let new_party = |entry: &Entry<'_>| match self.keeps_people() {
+            true => old_party(entry),
+            false => language.list(Party { offer, selection }.counted(language)),
+        };
+        let has_steps = |entry: &Entry<'_>| matches!(self.purchase.rules(language, entry).refund, Some(Rule::Steps(_)));
         let mut fields = self.fields();
+        fields.push((DIFFERENCE.to_owned(), difference.to_string()));
         fields.extend(self.selection.claim.clone().map(|claim| ("claim".to_owned(), claim)));
         // Decided here, so that a retry sends the same request although the order has changed by then.
         if self.keeps_people() {
@@ -179,13 +273,17 @@ impl<'a> Change<'a> {
         fields.push(("key".to_owned(), new_key()));
         let main = html! {
             section {
-                h1 { (t!(language, "check-change")) " " span { (venue_name(visit, self.entry.venue)) } }
-                dl.facts {
-                    dt { (t!(language, "before")) } dd { (self.entry.when(language)) br; (old_party) }
-                    dt { (t!(language, "after")) } dd { strong { (new_when.unwrap_or_default()) br; (new_party) } }
+                h1 { (t!(language, "check-change")) " " span { (venue_name(visit, offer.home())) } }
+                @for (entry, when) in self.entries.iter().zip(&selection.when) {
+                    @let new_when = when.starts_at().map(|start| super::when(language, entry.product, start));
+                    @if self.entries.len() > 1 { h2 { (entry.product_heading(language)) } }
+                    dl.facts {
+                        dt { (t!(language, "before")) } dd { (entry.when(language)) br; (old_party(entry)) }
+                        dt { (t!(language, "after")) } dd { strong { (new_when.unwrap_or_default()) br; (new_party(entry)) } }
+                    }
                 }
                 p { (t!(language, "new-codes")) }
-                @if matches!(self.purchase.rules(language, &self.entry).refund, Some(Rule::Steps(_))) {
+                @if self.entries.iter().any(has_steps) {
                     p { (t!(language, "terms-after-change")) }
                 }
                 @if let Some(fee) = &quote.fee {
@@ -209,10 +307,10 @@ impl<'a> Change<'a> {
     }
 }
 
-/// The fields by which [`Change::of`] finds an entry.
-fn place(purchase: &Purchase, entry: &Entry<'_>) -> Fields {
-    let mut fields = vec![("venue".to_owned(), entry.venue.id.clone())];
-    if purchase.order.bundle.is_some() {
+/// The fields by which [`Change::of`] finds these entries of one museum.
+fn place(purchase: &Purchase, entries: &[Entry<'_>]) -> Fields {
+    let mut fields = vec![("venue".to_owned(), entries[0].venue.id.clone())];
+    if let (Some(_), [entry]) = (&purchase.order.bundle, entries) {
         fields.push(("part".to_owned(), entry.items[0].product.clone()));
     }
     fields
@@ -223,6 +321,8 @@ fn mistake(visit: &Visit<'_>, code: &str) -> Mistake {
     let (text, field) = match code {
         "nothing_to_rebook" => ("change-nothing", "time"),
         "sold_out" | "slot_closed" | "unknown_slot" | "not_on_sale" => ("change-sold-out", "time"),
+        "goods" => ("change-no-extra", "day"),
+        "price_changed" => ("change-price-changed", "time"),
         "not_changeable" => ("terms-no-change", "time"),
         "not_refundable" => ("terms-no-fewer", "people"),
         "answers_required" => ("change-needs-answers", "time"),
@@ -238,13 +338,19 @@ fn mistake(visit: &Visit<'_>, code: &str) -> Mistake {
 
 pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     let mut purchase = Purchase::load(visit).await?;
+    let visits = purchase.entries().into_iter().map(|entry| {
+        let day = opening::service_day(entry.venue, entry.start().local);
+        (entry.venue.id.clone(), entry.items[0].product.clone(), day)
+    });
+    let visits: Vec<_> = visits.collect();
     purchase.retain_changeable();
     if purchase.entries().is_empty() {
         return Ok(back_to_order(visit, None));
     }
-    let Some(change) = Change::of(visit, &purchase).await? else {
+    let Some(mut change) = Change::of(visit, &purchase).await? else {
         return Ok(choose_museum(visit, &purchase));
     };
+    change.limit_days(visit, &visits).await;
     if let Some(code) = visit.field("refused") {
         return change.form(visit, &[mistake(visit, code)]).await;
     }
@@ -253,15 +359,13 @@ pub(in crate::shop) async fn show(visit: &Visit<'_>) -> Outcome {
     }
     let keeps_people = change.keeps_people();
     let mut mistakes = change.selection.mistakes(visit.language, &change.offer);
-    mistakes.retain(|mistake| !keeps_people || mistake.field == "time");
+    mistakes.retain(|mistake| !keeps_people || mistake.field.starts_with("time"));
     if !mistakes.is_empty() {
         return change.form(visit, &mistakes).await;
     }
-    let mut request = change.request(keeps_people);
-    request["dry_run"] = true.into();
-    match command(visit, "rebook", &request).await {
+    match change.quote(visit, keeps_people).await {
         Ok(quote) => Ok(change.check_page(visit, &quote)),
-        Err(Failure::Refused(Refusal { code, .. })) => change.form(visit, &[mistake(visit, &code)]).await,
+        Err(Failure::Refused(refusal)) => change.form(visit, &[mistake(visit, change.reason(&refusal))]).await,
         Err(failure) => Err(failure),
     }
 }
@@ -274,7 +378,7 @@ fn choose_museum(visit: &Visit<'_>, purchase: &Purchase) -> Response {
             ul.labels {
                 @for entry in purchase.entries() {
                     li {
-                        a href=(with_query(visit.path(), &place(purchase, &entry))) {
+                        a href=(with_query(visit.path(), &place(purchase, std::slice::from_ref(&entry)))) {
                             strong { (venue_name(visit, entry.venue)) } " " small { (entry.product_heading(language)) br; (entry.when(language)) }
                         }
                     }
@@ -290,14 +394,25 @@ pub(in crate::shop) async fn change(visit: &Visit<'_>) -> Outcome {
     let Some(change) = Change::of(visit, &purchase).await? else {
         return Ok(back_to_order(visit, None));
     };
-    match command::<Order>(visit, "rebook", &change.request(visit.field("keep").is_some())).await {
+    let keeps_people = visit.field("keep").is_some();
+    let refused = |code: &str| {
+        let mut fields = change.fields();
+        fields.push(("refused".to_owned(), code.to_owned()));
+        visit.go_to(&with_query(visit.path(), &fields))
+    };
+    // A deadline may have passed since the page named the difference.
+    if let Some(shown) = visit.field(DIFFERENCE).and_then(|amount| amount.parse::<i64>().ok()) {
+        match change.quote(visit, keeps_people).await {
+            Ok(quote) if quote.difference.amount > shown => return Ok(refused("price_changed")),
+            // The dry run of a retry is refused, because the order has these places already.
+            Ok(_) | Err(Failure::Refused(_)) => {}
+            Err(failure) => return Err(failure),
+        }
+    }
+    match command::<Order>(visit, "rebook", &change.request(keeps_people)).await {
         Ok(order) if order.exchange.is_some() => pay::begin(visit, &order).await,
         Ok(order) => Ok(with_codes(back_to_order(visit, Some("note-changed")), &order)),
-        Err(Failure::Refused(Refusal { code, .. })) => {
-            let mut fields = change.fields();
-            fields.push(("refused".to_owned(), code));
-            Ok(visit.go_to(&with_query(visit.path(), &fields)))
-        }
+        Err(Failure::Refused(refusal)) => Ok(refused(change.reason(&refusal))),
         Err(failure) => Err(failure),
     }
 }

@@ -7,13 +7,14 @@ use rotunda_languages::{PassValidity, t};
 use serde::Deserialize;
 
 use super::{Purchase, tickets};
-use crate::model::{GoodLine, Ticket};
+use crate::model::{GoodLine, PassLimits, Ticket};
 use crate::shop::passes::{museums, restrictions, where_valid};
 use crate::shop::visit::Visit;
 
 #[derive(Deserialize)]
 struct AsSold {
     venues: Vec<PassVenue>,
+    limits: PassLimits,
 }
 
 #[derive(Deserialize)]
@@ -31,15 +32,16 @@ fn of_good<'a>(tickets: &'a [Ticket], line: &GoodLine) -> Vec<&'a Ticket> {
         .collect()
 }
 
-/// Finds the museums for which each pass was sold; the catalogue may have others by now. The page is shown without them
-/// if that fails.
+/// Finds the museums and limits with which each pass was sold; the catalogue may have others by now. The page is shown
+/// without them if that fails.
 pub(super) async fn look_up_museums(visit: &Visit<'_>, purchase: &mut Purchase) {
     let mut seen = BTreeSet::new();
     let lines = purchase.order.goods.iter_mut();
     for line in lines.filter(|line| !line.cancelled && seen.insert(line.good.clone())) {
         if let Some(ticket) = of_good(&purchase.order.tickets, line).first()
-            && let Ok(AsSold { venues }) = visit.api.get(&format!("/v1/tickets/{}", ticket.id)).await
+            && let Ok(AsSold { venues, limits }) = visit.api.get(&format!("/v1/tickets/{}", ticket.id)).await
         {
+            line.limits = limits;
             line.venues = venues.into_iter().map(|entry| entry.venue).collect();
         }
     }
@@ -78,9 +80,7 @@ pub(super) fn sections(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
                     (tickets::list(visit, purchase, purchase.home(), passes, &|ticket| caption(line, ticket)))
                     p {
                         (t!(language, "show-codes"))
-                        @if let Some(good) = purchase.goods.iter().find(|good| good.id == line.good) {
-                            (restrictions(visit, good, &purchase.museums[0].1))
-                        }
+                        (restrictions(visit, &line.limits, &purchase.museums[0].1))
                     }
                     (where_valid(visit, &line.venues, &purchase.pass_museums))
                 }

@@ -100,7 +100,7 @@ pub(super) fn stated(language: &Language, purchase: &Purchase) -> Markup {
     let paragraphs = language.terms_of_order(&products, purchase.order.bundle.is_some(), purchase.currency());
     html! {
         @for paragraph in paragraphs { p.quiet { (paragraph) } }
-        @if purchase.paid_fees() > 0 { p.quiet { (t!(language, "terms-fees-stay")) } }
+        @if let Some(text) = language.fees_stay(&products).filter(|_| purchase.paid_fees() > 0) { p.quiet { (text) } }
     }
 }
 

@@ -10,19 +10,34 @@ import { html, isolated } from '../view.js';
 import { decision, heading, keepKeys, submitting } from './parts.js';
 import { pathOf } from './purchase.js';
 import { get, put, showFailure } from './server.js';
-import { saved, state, update } from './state.js';
+import { changes, saved, state, update } from './state.js';
 import { itemName, readSlot, text } from './words.js';
 
+// The next cart is another visitor's.
+changes.addEventListener('change', () => {
+  if (state.answers?.isOfCart && saved.cart.lines.length === 0) state.answers = undefined;
+});
+
+/** @param {AnswerForm} form */
+const kindOf = ({ id, ticket }) => (ticket ? `${ticket.slot.split('@')[0]}/${ticket.unit}` : id);
+
 /**
- * Reads the forms of a sale. If the same cart was held before, as after a declined card, its answers stay.
+ * Reads the forms of a sale. If the cart was held before, its answers stay, by product, unit and position.
  * @param {Sold} sold
  */
 export async function loadAnswers(sold) {
-  const [before, cart] = [state.answers, sold.id === saved.sale?.id ? saved.cart.lines : undefined];
+  const [before, isOfCart] = [state.answers, sold.id === saved.sale?.id];
   /** @type {Answers} */
   const { forms } = await get(`${pathOf(sold)}/answers`);
-  const typed = { ...typedOf(forms), ...(cart && before?.cart === cart && before.typed) };
-  update({ answers: { id: sold.id, forms, typed, cart }, problem: undefined });
+  const typed = typedOf(forms);
+  if (isOfCart && before?.isOfCart) {
+    const left = [...before.forms];
+    for (const form of forms) {
+      const at = left.findIndex((other) => kindOf(other) === kindOf(form));
+      if (at >= 0) typed[form.id] = before.typed[left.splice(at, 1)[0].id];
+    }
+  }
+  update({ answers: { id: sold.id, forms, typed, isOfCart }, problem: undefined });
 }
 
 /**

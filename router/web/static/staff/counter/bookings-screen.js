@@ -181,10 +181,20 @@ export function bookingScreen() {
       opened: { ...opened, selected: selected.includes(line) ? others : [...others, line] },
     });
   };
+  const printed = purchase.tickets?.filter(({ status }) => status !== 'void') ?? [];
+  const aboutPass = (/** @type {number} */ line) => {
+    const at = printed.findIndex(({ pass }) => pass?.line === line);
+    return (
+      at >= 0 && [
+        filled('ticketOf', { n: at + 1, of: printed.length }),
+        printed[at].pass?.used && ` · ${text('statusUsed')}`,
+      ]
+    );
+  };
   const itemRow = (/** @type {ReturnType<typeof itemsOf>[number]} */ item) =>
     html`<li><label>
       <input type="checkbox" checked=${canChange && selected.includes(item.line)} disabled=${item.cancelled || !canChange} onChange=${() => toggle(item.line)} />
-      <span>${formatNumber(item.quantity)} ${isolated(itemName(item))} <small>${item.cancelled && text('refunded')}</small></span>
+      <span>${formatNumber(item.quantity)} ${isolated(itemName(item))} <small>${item.cancelled ? text('refunded') : aboutPass(item.line)}</small></span>
       ${' '}<span class="number">${amount(item.total.amount)}</span>
     </label></li>`;
   const chosen = itemsOf(purchase).filter(({ line }) => selected.includes(line));

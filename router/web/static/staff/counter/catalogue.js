@@ -67,15 +67,21 @@ export async function refreshSlots() {
   }
 }
 
+/** @param {Slot} slot */
+function soldUntil(slot) {
+  const minutes = productOf(slot.product)?.entry_closes_minutes_before;
+  return minutes === undefined ? Date.parse(slot.ends_at) : Date.parse(slot.starts_at) - minutes * 60_000;
+}
+
 /**
- * A product's slots that have not ended, each with its service day.
+ * A product's slots that are still sold, each with its service day.
  * @param {string} product
  * @param {string[]} [days]
  */
 export const slotsOf = (product, days = runningDays()) =>
   days.flatMap((day) =>
     (state.days[day] ?? [])
-      .filter((slot) => slot.product === product && Date.parse(slot.ends_at) > now())
+      .filter((slot) => slot.product === product && soldUntil(slot) > now())
       .map((slot) => ({ ...slot, day })),
   );
 

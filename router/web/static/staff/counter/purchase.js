@@ -4,6 +4,7 @@
  */
 import { get, refusalOf } from './server.js';
 import { state, venuePath } from './state.js';
+import { readSlot } from './words.js';
 
 /** @param {Sold} sold */
 export const pathOf = ({ id, legs }) => `/v1/${legs ? 'orders' : 'bookings'}/${id}`;
@@ -23,7 +24,12 @@ export const itemsOf = ({ lines, legs, goods = [], status }) =>
 export const remainingOf = (sold) => itemsOf(sold).filter(({ cancelled }) => !cancelled);
 
 /** @param {Sold} sold */
-export const feesOf = ({ fees = [] }) => fees.filter(({ cancelled }) => !cancelled);
+export function feesOf(sold) {
+  const known = itemsOf(sold).flatMap(({ slot = '' }) => readSlot(slot).product?.fees ?? []);
+  return (sold.fees ?? [])
+    .filter(({ cancelled }) => !cancelled)
+    .map((item) => ({ ...item, name: known.find(({ id }) => id === item.fee)?.name ?? item.name }));
+}
 
 /**
  * What the visitor pays for, after any refunds. Fees have no numbers, and go back with their tickets.

@@ -1,7 +1,7 @@
 /**
  * Prints on 80 mm paper: receipts with tickets and gift cards, and the parts that other papers share. The paper is an
  * element that only the print stylesheet shows.
- * @import { Item, Pass, Purchase, TaxDocument, Ticket } from './types.js'
+ * @import { Item, Purchase, TaxDocument, Ticket } from './types.js'
  */
 import { hasStatus } from '../api.js';
 import { formatNumber, locale } from '../texts.js';
@@ -9,7 +9,7 @@ import { html, isolated } from '../view.js';
 import { inCoins } from './drawer.js';
 import { bySlot, discountNote, documentName, termsOf } from './parts.js';
 import { billOf, documentsOf, hasQuestions, paidAtCounter, pathOf, sumOf } from './purchase.js';
-import { get, getText, load, lookUp } from './server.js';
+import { get, getText, load, loadModule, lookUp } from './server.js';
 import { state, update } from './state.js';
 import { amount, filled, fullDate, itemName, readSlot, text, venueTime } from './words.js';
 
@@ -155,12 +155,10 @@ function visitLines(slot) {
     ${!isAllDay && html`<p><b>${venueTime(start)}</b></p>`}`;
 }
 
-/** @param {Pass} pass */
-function passLines({ days, entries, use_by: useBy, last_day: last }) {
-  const day = new Date(last ?? useBy).toLocaleDateString(locale, { dateStyle: 'medium', timeZone: 'UTC' });
-  return html`<p>${filled(last ? 'validThrough' : 'firstEntryBy', { day })}</p>
-    ${!last && html`<p>${filled('passDays', { n: days })}</p>`}
-    <p>${text(entries === 'once_per_day' ? 'oncePerDay' : 'oncePerMuseum')}</p>`;
+/** @param {Ticket} ticket */
+function hasRules({ slot = '', pass }) {
+  const { product } = readSlot(slot);
+  return pass || product?.doors || product?.entry_closes_minutes_before !== undefined;
 }
 
 /**
@@ -183,6 +181,7 @@ async function ticketParts(purchase) {
   while (codes.length < valid.length) {
     codes.push(...(await Promise.all(valid.slice(codes.length, codes.length + PARALLEL).map(ticketCode))));
   }
+  const rules = valid.some(hasRules) ? await (await loadModule('ticket-rules')).rulesOf(valid) : [];
   return valid.map((ticket, index) => {
     const { id, slot, pass } = ticket;
     return html`<section class="ticket">
@@ -190,7 +189,7 @@ async function ticketParts(purchase) {
       <div>
         <h2>${isolated(itemName(pass ?? ticket))}</h2>
         <p>${filled('ticketOf', { n: index + 1, of: valid.length })}</p>
-        ${slot && visitLines(slot)}${pass && passLines(pass)}
+        ${slot && visitLines(slot)}${rules[index]}
         ${names[id] && html`<p>${isolated(names[id])}</p>`}
       </div>
     </section>`;

@@ -13,6 +13,7 @@ export interface Modules {
   'bookings-screen': typeof import('./bookings-screen.js');
   'choice-screens': typeof import('./choice-screens.js');
   'drawer-screen': typeof import('./drawer-screen.js');
+  'ticket-rules': typeof import('./ticket-rules.js');
   debt: typeof import('./debt.js');
   refund: typeof import('./refund.js');
   /** Loaded with a catalogue that needs it. */
@@ -22,6 +23,7 @@ export interface Modules {
 export interface Venue {
   name: string;
   city: string;
+  network?: string;
   address?: string;
   time_zone: string;
   currency: string;
@@ -67,6 +69,8 @@ export interface Product {
   fees?: { id: string; name: string; amount: Money; per: string; channels?: string[]; also_free?: boolean }[];
   names?: string;
   questions?: unknown[];
+  doors?: { name: string; valid: string }[];
+  entry_closes_minutes_before?: number;
 }
 
 export interface Good {
@@ -101,12 +105,18 @@ export interface Slot {
 export interface Pass {
   good: string;
   name: string;
+  line: number;
   days: number;
   entries: string;
   use_by: string;
   used: boolean;
   first_day?: string;
   last_day?: string;
+}
+
+export interface PassDetails {
+  venues: { venue: string }[];
+  limits: { products: string[]; id_required: boolean; pax: number };
 }
 
 export interface Ticket {
@@ -297,8 +307,8 @@ export interface State {
   days: Record<string, Slot[] | undefined>;
   /** The responses that depend on the cart, by path: the prices of a group, and the goods of a day. */
   quotes: Record<string, { slots?: Slot[]; goods?: Good[] } | undefined>;
-  /** The names and answers of the sale `id`, and the cart that it was held for. */
-  answers?: { id: string; forms: AnswerForm[]; typed: Typed; cart?: CartLine[] };
+  /** The names and answers of the sale `id`, and whether it was held for the present cart. */
+  answers?: { id: string; forms: AnswerForm[]; typed: Typed; isOfCart: boolean };
   /** The product whose units are offered; empty for the goods. */
   tab: string;
   /** The line that waits for its claim, persons or amount. */

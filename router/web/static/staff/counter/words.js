@@ -82,10 +82,7 @@ export const withPersons = (name, pax) =>
 export function itemName({ slot, unit = '', good, fee, name, pax }) {
   if (fee?.startsWith('terms:')) return text(fee === 'terms:refund' ? 'refundFee' : 'changeFee');
   const known = slot && readSlot(slot).product?.units.find(({ id }) => id === unit);
-  const others = fee ? state.products.flatMap(({ fees = [] }) => fees) : state.goods;
-  return known
-    ? withPersons(unitName(known), pax)
-    : (others.find(({ id }) => id === (fee ?? good))?.name ?? name ?? unit);
+  return known ? withPersons(unitName(known), pax) : (state.goods.find(({ id }) => id === good)?.name ?? name ?? unit);
 }
 
 /**

@@ -73,18 +73,26 @@ function visitsOf({ sale, names }, leg) {
  * @returns {Choice[]} Those with `slot` can be moved.
  */
 function choicesOf(sold) {
-  const { status, lines, legs = [{ venue, items: lines }], goods } = sold.sale;
+  const { status, lines, legs = [{ venue, items: lines }], goods, tickets = [] } = sold.sale;
   if (status === 'cancelled') return [];
+  const valid = tickets.filter((ticket) => ticket.status !== 'void');
+  const aboutPass = (/** @type {number | undefined} */ line) => {
+    const at = valid.findIndex(({ pass }) => pass && pass.line === line);
+    return at < 0 ? '' : ` #${count(at + 1)}${valid[at].pass?.used ? ` · ${text('came')}` : ''}`;
+  };
   return [
     ...legs.flatMap((leg) => visitsOf(sold, leg)),
     ...current(goods).map(({ name, quantity, total, line }) => ({
-      name: `${quantity} × ${name}`,
+      name: `${quantity} × ${name}${aboutPass(line)}`,
       amount: total.amount,
       line,
       tickets: [],
     })),
   ];
 }
+
+/** @param {Choice[]} choices */
+const productsOf = (choices) => new Set(choices.map(({ slot }) => slot?.split('@')[0]));
 
 /**
  * Returns the function that draws the form.
@@ -153,10 +161,10 @@ export function exceptionForm(sold, action, close) {
 
   function slotField() {
     const { day } = values;
-    const products = (chosen().length > 0 ? chosen() : choices).map(({ slot }) => slot?.split('@')[0]);
+    const products = productsOf(chosen().length > 0 ? chosen() : choices);
     const loaded = day && (days[day] ??= new Resource(() => read(`${VENUE}/availability${query({ from: day })}`)));
     const slots = (days[day]?.data?.slots ?? []).filter(
-      ({ product, status }) => products.includes(product) && ['available', 'limited'].includes(status),
+      ({ product, status }) => products.has(product) && ['available', 'limited'].includes(status),
     );
     if (!slots.some(({ id }) => id === values.slot)) values.slot = undefined;
     const times = slots.map(({ id }) => [id, `${slotTime(id, 'time')} · ${productName(id)}`]);
@@ -174,12 +182,13 @@ export function exceptionForm(sold, action, close) {
   function fields() {
     const sum = isWhole() ? keptOf(sale) : chosen().reduce((sum, { amount }) => sum + amount, 0);
     const check = (/** @type {string} */ typed) => [...typed].length > MAX_REASON && t('tooLong', { n: MAX_REASON });
+    const checkChosen = () => isMove && productsOf(chosen()).size > 1 && text('moveOneProduct');
     const chooseAll = () => [(values.chosen = all), form.changed()];
     const hasFees = !isWhole() && current(sale.fees).length > 0;
     return html`
       <h3 id="question" tabindex="-1">${word('exception', action)}</h3>
       ${nothing('exceptionHint')}
-      ${all.length > 0 && form.field(values, 'chosen', { label: text('what'), kind: 'many', options, required: true })}
+      ${all.length > 0 && form.field(values, 'chosen', { label: text('what'), kind: 'many', options, required: true, check: checkChosen })}
       ${all.length > 1 && html`<div><button type="button" onClick=${chooseAll}>${text('chooseAll')}</button></div>`}
       ${isMove && html`<div class="fields">${form.field(values, 'day', { label: text('day'), kind: 'date', required: true })}${slotField()}</div>`}
       ${form.field(values, 'reason', { label: text('reason'), hint: 'reasonHint', required: true, check })}

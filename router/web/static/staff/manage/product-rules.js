@@ -124,13 +124,15 @@ export function questionsSection(editor) {
       editor.translations(question, ['label', ...options, 'description']),
     ];
   };
+  // Answers outlive their question, so a new question must not get the id of a removed one.
+  const idSuffix = `-${Math.random().toString(36).slice(2, 8)}`;
   return editor.section(
     'namesAndQuestions',
     ['names', 'questions'],
     [
       editor.fields(editor.form.values, ['names']),
       nothing('questionsHint'),
-      rows(editor, 'questions', [{ kind: 'text', per: 'order' }, 'label'], fields),
+      rows(editor, 'questions', [{ kind: 'text', per: 'order', idSuffix }, 'label'], fields),
     ],
   );
 }

@@ -121,10 +121,9 @@ export const unitName = (product, id) => nameOfUnit(productOf(product)?.units.fi
  * The name of a booking fee, or of a fee of the terms, whose id is `terms:refund` or `terms:change`.
  * @param {string} id
  * @param {string} [name] For a fee that the catalogue no longer has.
+ * @param {import('./types.js').Part[]} [products] Those of a sale. Others may have another name for the same id.
  */
-export function feeName(id, name) {
+export function feeName(id, name, products = museum.catalogue.products) {
   if (id.startsWith('terms:')) return word('fee', id.slice('terms:'.length));
-  return localName(
-    museum.catalogue.products.flatMap(({ fees = [] }) => fees).find((fee) => fee.id === id) ?? { id, name },
-  );
+  return localName(products.flatMap(({ fees = [] }) => fees).find((fee) => fee.id === id) ?? { id, name });
 }

@@ -242,5 +242,10 @@ export default {
   creditNote: 'إشعار دائن {number}',
   record: 'سجل {number}',
   booking: 'الحجز {reference}',
+  validAt: 'صالح في: {names}',
+  onlyFor: 'فقط لما يلي: {names}',
+  bringProof: 'أحضر ما يثبت أحقيتك',
+  allDay: 'طوال اليوم',
+  entryCloses: 'الدخول حتى {time}',
   ticketOf: '{n} من {of}',
 };

@@ -243,5 +243,10 @@ export default {
   creditNote: 'Rechnungskorrektur {number}',
   record: 'Beleg {number}',
   booking: 'Buchung {reference}',
+  validAt: 'Gültig in: {names}',
+  onlyFor: 'Nur für: {names}',
+  bringProof: 'Bringen Sie einen Nachweis Ihrer Berechtigung mit',
+  allDay: 'ganztägig',
+  entryCloses: 'Einlass bis {time}',
   ticketOf: '{n} von {of}',
 };

@@ -242,5 +242,10 @@ export default {
   creditNote: 'Credit note {number}',
   record: 'Record {number}',
   booking: 'Booking {reference}',
+  validAt: 'Valid at: {names}',
+  onlyFor: 'Only for: {names}',
+  bringProof: 'Bring proof that you may use it',
+  allDay: 'all day',
+  entryCloses: 'Entry closes at {time}',
   ticketOf: '{n} of {of}',
 };

@@ -243,5 +243,10 @@ export default {
   creditNote: 'Factura rectificativa {number}',
   record: 'Justificante {number}',
   booking: 'Reserva {reference}',
+  validAt: 'Válido en: {names}',
+  onlyFor: 'Solo para: {names}',
+  bringProof: 'Traiga su acreditación',
+  allDay: 'todo el día',
+  entryCloses: 'Cierre del acceso: {time}',
   ticketOf: '{n} de {of}',
 };

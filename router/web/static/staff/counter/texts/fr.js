@@ -243,5 +243,10 @@ export default {
   creditNote: 'Avoir {number}',
   record: 'Justificatif {number}',
   booking: 'Réservation {reference}',
+  validAt: 'Valable dans : {names}',
+  onlyFor: 'Uniquement pour : {names}',
+  bringProof: 'Munissez-vous d’un justificatif',
+  allDay: 'toute la journée',
+  entryCloses: 'Accès jusqu’à {time}',
   ticketOf: '{n} sur {of}',
 };

@@ -242,5 +242,10 @@ export default {
   creditNote: '返還請求書 {number}',
   record: '記録 {number}',
   booking: '予約番号 {reference}',
+  validAt: '対象施設：{names}',
+  onlyFor: '{names}にのみ有効です',
+  bringProof: '証明書をお持ちください',
+  allDay: '終日',
+  entryCloses: '入場は{time}まで',
   ticketOf: '{n} / {of}',
 };

@@ -243,5 +243,10 @@ export default {
   creditNote: 'Nota de crédito {number}',
   record: 'Registo {number}',
   booking: 'Reserva {reference}',
+  validAt: 'Válido em: {names}',
+  onlyFor: 'Apenas para: {names}',
+  bringProof: 'Traga um comprovativo',
+  allDay: 'todo o dia',
+  entryCloses: 'Entrada até às {time}',
   ticketOf: '{n} de {of}',
 };

@@ -7,7 +7,7 @@ import { read, write } from '../client.js';
 import { documentTable } from '../documents.js';
 import { exceptionForm, keptOf } from '../exception.js';
 import { Form } from '../form.js';
-import { VENUE, museum, productName, venue } from '../museum.js';
+import { VENUE, museum, productName, productOf, venue } from '../museum.js';
 import { Resource, Task, address, focusSoon, go, query } from '../page.js';
 import { readPage } from '../paging.js';
 import { effect, facts, failure, heading, nothing, panel, show, table, taskButton } from '../parts.js';
@@ -86,10 +86,11 @@ function linesTable({ lines, goods = [], fees = [], total }) {
   ];
   const visit = (/** @type {Booking['lines'][number]} */ { slot, unit, pax }) =>
     html`${isolated(unitName(slot, unit))}${pax && [' · ', t('peopleCount', { n: pax })]}<br /><span class="faint">${isolated(productName(slot))}, ${slotTime(slot)}</span>`;
+  const products = lines.flatMap(({ slot }) => productOf(slot) ?? []);
   const rows = [
     ...lines.map((line) => row(visit(line), line)),
     ...goods.map((good) => row(isolated(good.name), good)),
-    ...fees.map((fee) => row(isolated(feeName(fee.fee, fee.name)), fee)),
+    ...fees.map((fee) => row(isolated(feeName(fee.fee, fee.name, products)), fee)),
   ];
   const labels = [text('what'), `#${text('quantity')}`, `#${museum.catalogue.currency}`];
   return table(labels, rows, { sum: [text('sum'), '', amount(total.amount)] });

@@ -195,7 +195,8 @@ function giveIds(product, list) {
   const nameOf = (/** @type {Part} */ row) => row.name ?? row.label ?? '';
   for (const row of rows) {
     const twin = stored.find((other) => nameOf(other) === nameOf(row) && !rows.some(({ id }) => id === other.id));
-    row.id ??= twin?.id ?? freeId(nameOf(row), [...rows, ...stored], list.slice(0, -1));
+    row.id ??= twin?.id ?? freeId(nameOf(row), [...rows, ...stored], list.slice(0, -1)) + (row.idSuffix ?? '');
+    delete row.idSuffix;
   }
 }
 

@@ -259,6 +259,7 @@ export default {
   refundAmount: 'رد {amount}',
   refundedAmount: 'يُرد {amount}.',
   moveHow: 'تحصل التذاكر على رموز جديدة. يُحصَّل فرق السعر أو يُرد.',
+  moveOneProduct: 'انقل منتجًا واحدًا في كل مرة.',
   moveNow: 'نقل التذاكر',
   moved: 'نُقلت التذاكر.',
   priceDifference: 'فرق السعر: {amount}.',

@@ -271,6 +271,7 @@ export default {
   refundAmount: '{amount} erstatten',
   refundedAmount: '{amount} gehen zurück.',
   moveHow: 'Die Tickets bekommen neue Codes. Ein Preisunterschied wird berechnet oder erstattet.',
+  moveOneProduct: 'Buchen Sie jedes Produkt einzeln um.',
   moveNow: 'Tickets umbuchen',
   moved: 'Die Tickets sind umgebucht.',
   priceDifference: 'Preisunterschied: {amount}.',

@@ -272,6 +272,7 @@ export default {
   refundAmount: 'Refund {amount}',
   refundedAmount: '{amount} goes back.',
   moveHow: 'The tickets get new codes. A difference in price is charged or refunded.',
+  moveOneProduct: 'Move one product at a time.',
   moveNow: 'Move the tickets',
   moved: 'The tickets are moved.',
   priceDifference: 'Difference in price: {amount}.',

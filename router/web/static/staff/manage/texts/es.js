@@ -269,6 +269,7 @@ export default {
   refundAmount: 'Reembolsar {amount}',
   refundedAmount: 'Se devuelven {amount}.',
   moveHow: 'Las entradas reciben códigos nuevos. La diferencia de precio se cobra o se devuelve.',
+  moveOneProduct: 'Cambie un solo producto cada vez.',
   moveNow: 'Cambiar las entradas',
   moved: 'Se cambiaron las entradas.',
   priceDifference: 'Diferencia de precio: {amount}.',

@@ -275,6 +275,7 @@ export default {
   refundAmount: 'Rembourser {amount}',
   refundedAmount: 'Remboursement : {amount}.',
   moveHow: 'Les billets reçoivent de nouveaux codes. Une différence de prix est due ou remboursée.',
+  moveOneProduct: 'Déplacez un seul produit à la fois.',
   moveNow: 'Déplacer les billets',
   moved: 'Les billets sont déplacés.',
   priceDifference: 'Différence de prix : {amount}.',

@@ -258,6 +258,7 @@ export default {
   refundAmount: '{amount}を返金',
   refundedAmount: '{amount}を返金します。',
   moveHow: 'チケットのコードは新しくなります。差額は請求または返金されます。',
+  moveOneProduct: '商品ごとに変更してください。',
   moveNow: '日時を変更',
   moved: '日時を変更しました。',
   priceDifference: '差額：{amount}。',

@@ -268,6 +268,7 @@ export default {
   refundAmount: 'Reembolsar {amount}',
   refundedAmount: 'São devolvidos {amount}.',
   moveHow: 'Os bilhetes recebem códigos novos. A diferença de preço é cobrada ou devolvida.',
+  moveOneProduct: 'Mude um produto de cada vez.',
   moveNow: 'Mudar os bilhetes',
   moved: 'Os bilhetes foram mudados.',
   priceDifference: 'Diferença de preço: {amount}.',
