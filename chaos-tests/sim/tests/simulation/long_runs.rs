@@ -4,7 +4,7 @@
 use rotunda_sim::elastic::plan::Step;
 use serde_json::Value;
 
-use super::{run_program, simulate};
+use super::simulate;
 
 /// Sum of a count over all seeds.
 fn sum(report: &Value, name: &str) -> u64 {
@@ -108,21 +108,4 @@ fn clusters_of_five_nodes_are_sound() {
 #[ignore = "make simulations: a long simulation in which a router dies during a command"]
 fn the_last_command_of_a_router_that_dies_is_in_the_history() {
     assert_eq!(simulate(&["--seed", "95", "--minutes", "10"])["sound"], true);
-}
-
-/// I21 once took a descriptor that was lost to damage for the deletion of a listed replica (seed 69), and a lost
-/// tombstone for the start of a deleted one (seed 193).
-#[test]
-#[ignore = "make simulations: simulations in which a disk is damaged right after a move"]
-fn damage_neither_deletes_nor_starts_a_replica() {
-    for seed in ["69", "193"] {
-        // Not every kind of fault takes effect in these seeds, so the exit code is not 0.
-        let output = run_program(&["simulate", "--seed", seed, "--minutes", "5", "--output", "json"]);
-        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        assert_eq!(
-            report["seeds"][seed]["violations"],
-            Value::Array(Vec::new()),
-            "{report:#}"
-        );
-    }
 }

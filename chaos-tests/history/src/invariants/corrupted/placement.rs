@@ -1,7 +1,10 @@
 //! Corruptions of the lines about replicas and jobs. `crate::model_cluster` writes the same such lines into every
 //! history: job 1 with replica 14 is cancelled, and job 2 replaces replica 13 on node 3 by replica 15 on node 4.
 
-use super::{Corruption, corruption};
+use super::{Corruption, Evidence, Invariant, corruption, history, plan};
+use crate::faults::FaultKind;
+use crate::invariants::removed_replicas::RemovedReplicas;
+use crate::lines::{Fault, Phase};
 use crate::placement::{Event, FinalNode, FinalPlacement, JobOutcome, Members, Replica, Stored};
 use crate::reader::SavedHistory;
 
@@ -79,6 +82,29 @@ pub(super) const CORRUPTIONS: &[Corruption] = &[
         at_the_end(saved, |end| end.nodes.extend([voter(5), voter(6)]))
     }),
 ];
+
+/// A descriptor that is lost to damage looks like the deletion of a listed replica, and a lost tombstone like the start
+/// of a deleted one.
+#[test]
+fn damage_neither_deletes_nor_starts_a_replica() {
+    let (mut deleted, mut started) = (history(plan(1)), history(plan(1)));
+    remove(&mut deleted, &Event::Unlisted(SOURCE)).unwrap();
+    append(&mut started, Event::Created(SOURCE)).unwrap();
+    for mut saved in [deleted, started] {
+        for (node, at_ns, findings) in [(1, 0, 1), (SOURCE.node, u64::MAX, 1), (SOURCE.node, 0, 0)] {
+            saved.faults = vec![Fault {
+                line: 0,
+                id: 1,
+                fault: FaultKind::Damage.name().to_owned(),
+                target: format!("node {node}"),
+                phase: Phase::Begin,
+                at_ns,
+            }];
+            let verdict = RemovedReplicas.check(&Evidence::new(&saved).unwrap());
+            assert_eq!(verdict.findings.len(), findings, "node {node} at {at_ns}: {verdict:#?}");
+        }
+    }
+}
 
 fn members(voters: &[&[u64]], learners: &[u64]) -> Event {
     Event::Members(Members {
