@@ -13,6 +13,7 @@ use rotunda_booking::outcome::{BookingStatus, BookingView, Outcome, SlotView};
 use serde::de::{self, Deserializer, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 
+use super::operations::ordinary;
 use super::text::{as_text, optional_text};
 
 /// The content of a request.
@@ -30,6 +31,9 @@ pub struct OpRequest {
     /// Positions of the booking's lines to cancel, from 0; empty to cancel all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cancel: Vec<u16>,
+    /// A manager overrules the terms. Such a cancellation may take single tickets, or only return fees.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub overruled: bool,
     /// The scan that a gate sends for a decision.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scan: Option<Box<Scan>>,
@@ -221,6 +225,12 @@ impl OpRequest {
     /// The request of a command.
     #[must_use]
     pub fn of_operation(operation: &Operation) -> Self {
+        if let Operation::Overrule(overrule) = operation {
+            return OpRequest {
+                overruled: true,
+                ..Self::of_operation(&ordinary(overrule))
+            };
+        }
         let booking = match operation {
             Operation::Extend { booking }
             | Operation::Confirm { booking, .. }
@@ -242,14 +252,17 @@ impl OpRequest {
                 Operation::Cancel { lines, .. } => lines.clone(),
                 _ => Vec::new(),
             },
+            overruled: false,
             scan: match operation {
                 Operation::Admit(admit) | Operation::LetIn(admit) | Operation::Waive { admit, .. } => {
                     Some(Box::new(admit.into()))
                 }
+                Operation::AdmitAt { admit, .. } => Some(Box::new(Scan::from(&**admit))),
                 _ => None,
             },
             scans: match operation {
                 Operation::MergeScans { scans } => scans.iter().map(|scan| (&scan.admit).into()).collect(),
+                Operation::MergeScansAt { scans } => scans.iter().map(|(scan, _)| (&scan.admit).into()).collect(),
                 _ => Vec::new(),
             },
         }

@@ -6,12 +6,44 @@ use std::fmt;
 use rotunda_booking::codec;
 use rotunda_booking::command::{Command, Operation};
 use rotunda_booking::ids::{BookingId, CommandKey};
+use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::{Outcome, Reply};
+use rotunda_booking::terms::{Overrule, Overruled};
 use sha2::{Digest as _, Sha256};
 
 use super::lines::{Op, OpKind, OpOutcome};
 use super::messages::{OpRequest, OpResponse};
 use super::text::Digest;
+
+/// The ordinary command of a manager's exception, without its single tickets.
+pub(crate) fn ordinary(overrule: &Overrule) -> Operation {
+    match overrule.change.clone() {
+        Overruled::Cancel {
+            booking,
+            lines,
+            payment,
+        } => Operation::Cancel {
+            booking,
+            lines,
+            payment,
+        },
+        Overruled::Rebook {
+            booking,
+            nonce,
+            lines,
+            payment,
+        } => Operation::Rebook {
+            booking,
+            nonce,
+            lines,
+            payment,
+        },
+        Overruled::Order { order, nonce, report } => {
+            let report = *report;
+            Operation::Order(Box::new(OrderCommand::Report { order, nonce, report }))
+        }
+    }
+}
 
 impl OpKind {
     /// The kind of a booking operation.
@@ -26,6 +58,7 @@ impl OpKind {
             Operation::ImportVenue(_) | Operation::EditCatalogue(_) => OpKind::Import,
             Operation::ChangeSlot { .. } => OpKind::ChangeSlot,
             Operation::Rebook { .. } => OpKind::Rebook,
+            Operation::Overrule(overrule) => Self::of_operation(&ordinary(overrule)),
             Operation::Admit(_) | Operation::LetIn(_) | Operation::Waive { .. } | Operation::AdmitAt { .. } => {
                 OpKind::Admit
             }
@@ -38,7 +71,6 @@ impl OpKind {
             | Operation::OpenDrawer { .. }
             | Operation::CloseDrawer { .. }
             | Operation::MoveCash { .. }
-            | Operation::Overrule(_)
             | Operation::Owed(_)
             | Operation::Pass(_)
             | Operation::CancelVisits { .. }

@@ -1,5 +1,5 @@
 //! Invariant I6: no ticket is admitted twice, at any combination of gates, unless the product permits re-entry or staff
-//! have annulled a scan. `passes` has the rules for passes.
+//! have annulled a scan. A product with doors admits once at each. `passes` has the rules for passes.
 //!
 //! The logs are checked first: every decision on a scan must be the one that `gates` computes from all scans of the
 //! ticket. Offline scans therefore give the same result in any order and however often they are uploaded.
@@ -49,7 +49,7 @@ impl Invariant for Admission {
         // Tickets that gates may admit more than once, because of re-entry or an annulled scan.
         let mut unlimited = FxHashSet::default();
         let mut offline = ScanSet::default();
-        let mut of_passes = Vec::new();
+        let mut of_shards = Vec::new();
         for (id, shard) in &evidence.shards {
             let (mut pools, mut gates) = (Pools::default(), Gates::default());
             for step in &shard.steps {
@@ -61,9 +61,10 @@ impl Invariant for Admission {
                 unlimited.extend(of_tickets);
             }
             offline.extend(gates.offline_scans());
-            of_passes.push(gates.passes);
+            of_shards.push(gates);
         }
-        check_answers(evidence, &unlimited, &offline, &mut verdict);
+        check_answers(evidence, &of_shards, &unlimited, &offline, &mut verdict);
+        let of_passes: Vec<_> = of_shards.into_iter().map(|gates| gates.passes).collect();
         passes::check_answers(evidence, &of_passes, &mut verdict);
         if verdict.looked_at.iter().all(|(_, count)| *count == 0) {
             let reason = "not exercised: the history has no scans";
@@ -102,16 +103,24 @@ fn check_step(shard: u64, step: &Step, gates: &Gates, verdict: &mut Verdict) {
             verdict.count("online scans", 1);
             check(view);
         }
-        (Operation::Waive { scanned_at, .. }, Some(Outcome::Admission(view))) => {
+        (
+            Operation::Waive { scanned_at, .. } | Operation::AdmitAt { scanned_at, .. },
+            Some(Outcome::Admission(view)),
+        ) => {
             let (scans, waived) = match scanned_at {
                 None => ("online scans", "waived online"),
                 Some(_) => ("offline scans", "waived offline"),
             };
             verdict.count(scans, 1);
             verdict.count(waived, u64::from(view.verdict == Decision::Waived));
+            if view.verdict == Decision::WrongProduct {
+                verdict.count("scans at wrong doors", 1);
+            } else if view.verdict.is_accepted() && gates.door(view.ticket, &view.device, view.device_seq) > 0 {
+                verdict.count("entries at inner doors", 1);
+            }
             check(view);
         }
-        (Operation::MergeScans { .. }, Some(Outcome::Merged { scans, conflicts })) => {
+        (_, Some(Outcome::Merged { scans, conflicts })) => {
             verdict.count("offline scans", scans.len() as u64);
             scans.iter().chain(conflicts).for_each(&mut check);
             wrong.extend(admitted_twice(scans, gates));
@@ -127,18 +136,19 @@ fn check_step(shard: u64, step: &Step, gates: &Gates, verdict: &mut Verdict) {
 
 /// Describes each ticket that one response accepts several times. A scan that the response lists twice counts once.
 fn admitted_twice(scans: &[AdmissionView], gates: &Gates) -> Vec<String> {
-    let mut admitted: FxHashMap<TicketId, FxHashSet<(&str, u64)>> = FxHashMap::default();
+    let mut admitted: FxHashMap<(TicketId, usize), FxHashSet<(&str, u64)>> = FxHashMap::default();
     let entries = scans
         .iter()
         .filter(|view| view.verdict.is_accepted() && view.direction == Direction::Entry);
     for view in entries.filter(|view| !gates.allows_re_entry(view.ticket)) {
-        let names = admitted.entry(view.ticket).or_default();
+        let door = gates.door(view.ticket, &view.device, view.device_seq);
+        let names = admitted.entry((view.ticket, door)).or_default();
         names.insert((&view.device, view.device_seq));
     }
     let mut twice: Vec<String> = admitted
         .into_iter()
         .filter(|(_, names)| names.len() > 1)
-        .map(|(ticket, names)| format!("one response admitted ticket {ticket} {} times", names.len()))
+        .map(|((ticket, _), names)| format!("one response admitted ticket {ticket} {} times", names.len()))
         .collect();
     twice.sort();
     twice
@@ -146,8 +156,14 @@ fn admitted_twice(scans: &[AdmissionView], gates: &Gates) -> Vec<String> {
 
 /// Checks the responses to gates: at most one online gate admitted a ticket, and the response to each upload is the one
 /// in the log.
-fn check_answers(evidence: &Evidence<'_>, unlimited: &FxHashSet<TicketId>, offline: &ScanSet, verdict: &mut Verdict) {
-    let mut admissions: FxHashMap<TicketId, Vec<AcceptedScan<'_>>> = FxHashMap::default();
+fn check_answers(
+    evidence: &Evidence<'_>,
+    shards: &[Gates],
+    unlimited: &FxHashSet<TicketId>,
+    offline: &ScanSet,
+    verdict: &mut Verdict,
+) {
+    let mut admissions: FxHashMap<(TicketId, usize), Vec<AcceptedScan<'_>>> = FxHashMap::default();
     for op in &evidence.saved.operations {
         match op.op {
             OpKind::Admit => {
@@ -159,7 +175,10 @@ fn check_answers(evidence: &Evidence<'_>, unlimited: &FxHashSet<TicketId>, offli
                     op.response.as_ref().and_then(|response| response.admission) == Some(AdmissionResult::Accepted);
                 let is_offline = || offline.contains(&(scan.ticket, scan.device.clone(), scan.device_seq));
                 if accepted && !scan.exit && !is_offline() && !unlimited.contains(&scan.ticket) {
-                    let of_ticket = admissions.entry(scan.ticket).or_default();
+                    let doors = shards
+                        .iter()
+                        .map(|gates| gates.door(scan.ticket, &scan.device, scan.device_seq));
+                    let of_ticket = admissions.entry((scan.ticket, doors.max().unwrap_or(0))).or_default();
                     let same = |known: &Scan| (&known.device, known.device_seq) == (&scan.device, scan.device_seq);
                     if !of_ticket.iter().any(|(_, known)| same(known)) {
                         of_ticket.push((op, scan));
@@ -194,8 +213,8 @@ fn check_merged(evidence: &Evidence<'_>, op: &Op, verdict: &mut Verdict) {
     let here = steps.iter().skip(first).take_while(|step| step.index == index);
     let same =
         |shown: &[ScanResult], logged: &[AdmissionView]| shown.iter().cloned().eq(logged.iter().map(ScanResult::from));
-    let mut logged = here.filter_map(|step| match (&step.command.operation, step.effect()) {
-        (Operation::MergeScans { .. }, Some(Outcome::Merged { scans, conflicts })) => Some((scans, conflicts)),
+    let mut logged = here.filter_map(|step| match step.effect() {
+        Some(Outcome::Merged { scans, conflicts }) => Some((scans, conflicts)),
         _ => None,
     });
     if !logged.any(|(scans, conflicts)| same(&response.scans, scans) && same(&response.conflicts, conflicts)) {

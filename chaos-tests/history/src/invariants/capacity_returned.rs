@@ -82,6 +82,8 @@ fn follow(shard: u64, step: &Step, states: &mut FxHashMap<BookingId, State>, ver
     for change in &step.legs {
         follow_leg(shard, step, change, states, verdict);
     }
+    let known = step.named_booking().and_then(|id| states.get(&id));
+    let is_cancelled = known.is_some_and(|state| state.status == BookingStatus::Cancelled);
     let mut wrong = |id: BookingId, text: String| {
         let finding = Finding::new(format!("shard {shard} at index {}: {text}", step.index));
         verdict.add(finding.line(step.line).entry(shard, step.index).booking(id));
@@ -110,6 +112,7 @@ fn follow(shard: u64, step: &Step, states: &mut FxHashMap<BookingId, State>, ver
         (Operation::Release { booking }, Outcome::Booking(_)) => {
             change(*booking, BookingStatus::Held, BookingStatus::Released, "released");
         }
+        (Operation::Cancel { lines, .. }, _) if is_cancelled && step.is_full_refund(lines) => {}
         (Operation::Cancel { booking, lines, .. }, Outcome::Booking(_)) => {
             change(
                 *booking,
@@ -169,7 +172,7 @@ fn follow_leg(
     states: &mut FxHashMap<BookingId, State>,
     verdict: &mut Verdict,
 ) {
-    use BookingStatus::{Confirmed, Expired, Held, Released};
+    use BookingStatus::{Cancelled, Confirmed, Expired, Held, Released};
     let id = change.booking();
     let known = states.get(&id).map(|state| state.status);
     let (from, to) = match change {
@@ -178,6 +181,7 @@ fn follow_leg(
         LegChange::Extended(_) | LegChange::Pinned(_) => (Some(Held), Held),
         LegChange::Sold(_) => (Some(Held), Confirmed),
         LegChange::Returned(_) => (Some(Held), Released),
+        LegChange::Cancelled(_, lines) if known == Some(Cancelled) && step.is_full_refund(lines) => return,
         LegChange::Cancelled(..) | LegChange::Exchanged(_) => (Some(Confirmed), Confirmed),
     };
     if known != from {

@@ -127,7 +127,7 @@ fn expect<'a>(op: &'a Op, expected: &mut FxHashMap<BookingId, Expected<'a>>) {
         (OpKind::Release, OpOutcome::Ok) => BookingStatus::Released,
         // Only some lines were cancelled. If they were the last ones, the whole booking is cancelled. The response
         // shows which.
-        (OpKind::Cancel, OpOutcome::Ok) if !op.request.cancel.is_empty() => {
+        (OpKind::Cancel, OpOutcome::Ok) if !op.request.cancel.is_empty() || op.request.overruled => {
             let status = op.response.as_ref().and_then(|response| response.status);
             status.unwrap_or(BookingStatus::Cancelled)
         }

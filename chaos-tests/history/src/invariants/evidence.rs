@@ -12,12 +12,14 @@ use rotunda_booking::orders::OrderCommand;
 use rotunda_booking::outcome::{BookingView, Outcome, RefusalCode, Reply};
 use rotunda_booking::query::EventKind;
 use rotunda_booking::relay::FeedEvent;
+use rotunda_booking::terms::{Overruled, Requester};
 use rotunda_booking::time::Timestamp;
 use rustc_hash::FxHashMap;
 
 use super::books::VenueBooks;
 use super::leg_changes::{LegChange, LegFollower};
 use super::order_events;
+use super::overrule::{self, Part};
 use super::replay::{Replay, Replayed};
 use super::verdict::Finding;
 use crate::lines::{LogLine, Op};
@@ -67,8 +69,10 @@ pub struct Step {
     pub now: Timestamp,
     /// The version of the booking rules that the entry was written for.
     pub rules: Rules,
-    /// The command.
+    /// The command. For a manager's exception, see `overrule`.
     pub command: Command,
+    /// On whose behalf it acts.
+    pub by: Requester,
     /// The reply.
     pub reply: Reply,
     /// The holds that this command expired.
@@ -77,6 +81,10 @@ pub struct Step {
     pub due: u32,
     /// What a command of an order did to the places of a leg, which is the order's booking at one venue.
     pub legs: Vec<LegChange>,
+    /// A leg that lost lines or tickets, at the end of the entry.
+    pub cancelled_leg: Option<Box<BookingView>>,
+    /// The single tickets that a manager refunded.
+    pub parts: Vec<Part>,
 }
 
 impl Step {
@@ -116,8 +124,29 @@ impl Step {
             | Operation::Release { booking }
             | Operation::Cancel { booking, .. }
             | Operation::Rebook { booking, .. } => Some(*booking),
+            Operation::Overrule(overrule) => match overrule.change {
+                Overruled::Cancel { booking, .. } | Overruled::Rebook { booking, .. } => Some(booking),
+                Overruled::Order { .. } => None,
+            },
             _ => None,
         }
+    }
+
+    /// Like [`Step::booking_after`], also for a leg. That may already show later commands of the same entry.
+    pub(super) fn booking_or_leg_after(&self) -> Option<&BookingView> {
+        if !matches!(self.command.operation, Operation::Order(_)) {
+            return self.booking_after();
+        }
+        let changed = self.legs.iter().rev().find_map(|change| match change {
+            LegChange::Held(view) | LegChange::Sold(view) | LegChange::Exchanged(view) => Some(&**view),
+            _ => None,
+        });
+        self.cancelled_leg.as_deref().or(changed)
+    }
+
+    /// True if a manager's cancellation of `lines` takes everything. It also returns the fees of a cancelled booking.
+    pub(super) fn is_full_refund(&self, lines: &[u16]) -> bool {
+        self.by.is_manager() && self.by.tickets().is_empty() && lines.is_empty()
     }
 
     /// The booking after the command, if the command changed it.
@@ -344,13 +373,21 @@ impl HoldDeadlines {
                 line: line.line,
                 now,
                 rules,
+                by: overrule::requester(&command),
                 command,
                 reply,
                 expired: Vec::new(),
                 due: 0,
                 legs: Vec::new(),
+                cancelled_leg: None,
+                parts: Vec::new(),
             };
+            overrule::translate(&mut step, steps);
             step.legs = self.legs.follow(&step.command.operation, step.effect(), now, &read);
+            if let Some(LegChange::Cancelled(leg, _)) = step.legs.last() {
+                step.cancelled_leg = read(*leg).map(Box::new);
+            }
+            overrule::translate_leg(&mut step, steps);
             self.follow(&mut step);
             self.legs.expired(&step.expired);
             steps.push(step);

@@ -16,16 +16,22 @@
 //! accepted even if the building is full, but not if it is a duplicate. A ticket with such an entry has its scans
 //! sorted by their unlimited times. Within the validity, a waiver only overrules a full building. The first command
 //! that contains a scan determines its time and whether it is a waiver.
+//!
+//! A product with doors admits once at each of them, and permits re-entry only at the first. An entry at the gate of
+//! another product is not among the ticket's scans.
 
-use std::collections::BTreeMap;
+mod doors;
 
-use rotunda_booking::admission::{Admit, Direction, Verdict};
+use std::collections::{BTreeMap, BTreeSet};
+
+use rotunda_booking::admission::{Admit, Checkpoint, Direction, Verdict};
 use rotunda_booking::command::{Operation, Rules};
 use rotunda_booking::ids::{BookingId, SlotRef, TicketId, VenueNo};
 use rotunda_booking::outcome::{BookingView, Outcome};
-use rotunda_booking::time::{ServiceDay, Timestamp};
+use rotunda_booking::time::{DAY, ServiceDay, Timestamp};
 use rustc_hash::FxHashMap;
 
+use self::doors::Door;
 use super::evidence::Step;
 use super::leg_changes::LegChange;
 use super::passes::Passes;
@@ -86,6 +92,10 @@ struct Ticket {
     validity: Option<Validity>,
     /// The scans, by device and by the device's number for the scan.
     scans: BTreeMap<(String, u64), Scan>,
+    /// The entries that were tried at the gate of another product.
+    misplaced: BTreeSet<(String, u64)>,
+    /// Its share of [`NetEntries`]. A ticket that is refunded after its entry counts until its next scan.
+    counted: Vec<(i64, i64)>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -101,6 +111,7 @@ struct Validity {
 struct Scan {
     at: Timestamp,
     exit: bool,
+    door: Door,
     annulled: bool,
     /// If the building was full at the scan: the decision that replaces an acceptance.
     full: Option<Verdict>,
@@ -116,6 +127,7 @@ impl Scan {
         Self {
             at,
             exit: admit.direction == Direction::Exit,
+            door: Door::default(),
             annulled: false,
             full: None,
             waives: false,
@@ -125,7 +137,12 @@ impl Scan {
 
     /// True for an entry outside the validity that staff allowed.
     fn is_waived(&self, validity: Validity) -> bool {
-        self.waives && !self.exit && (self.at < validity.from || self.at > validity.until)
+        self.waives && !self.exit && !self.is_in_time(validity)
+    }
+
+    fn is_in_time(&self, validity: Validity) -> bool {
+        let is_on_day = |midnight| (midnight..midnight + DAY).contains(&self.at.0);
+        (validity.from..=validity.until).contains(&self.at) || self.door.midnight.is_some_and(is_on_day)
     }
 }
 
@@ -133,8 +150,14 @@ impl Gates {
     /// Updates the tickets by what a command did: issue, void or scan some. `pools` must be in the state before that
     /// command.
     pub(super) fn follow(&mut self, step: &Step, pools: &Pools) {
-        let venue = step.command.venue;
+        let (venue, entrance) = (step.command.venue, &Checkpoint::default());
         self.passes.follow(step, pools, &mut self.net_entries);
+        for part in &step.parts {
+            let issued = self.issued.entry(part.booking).or_default();
+            for id in issued.extract_if(.., |id| part.tickets.contains(id)) {
+                self.tickets.entry(id).and_modify(|ticket| ticket.void = true);
+            }
+        }
         for change in &step.legs {
             match change {
                 LegChange::Sold(view) => self.issue(view, pools),
@@ -157,22 +180,44 @@ impl Gates {
             (Operation::Cancel { booking, lines, .. }, Some(Outcome::Booking(_))) => self.void_tickets(*booking, lines),
             (Operation::Admit(admit), Some(Outcome::Admission(_))) => {
                 let scan = self.online_scan(step, admit, Verdict::BuildingFull, pools);
-                self.scan(venue, admit, scan, pools);
+                self.scan(venue, admit, entrance, scan, pools);
             }
             (Operation::LetIn(admit), Some(Outcome::Admission(_))) => {
                 let scan = self.online_scan(step, admit, Verdict::LetIn, pools);
-                self.scan(venue, admit, scan, pools);
+                self.scan(venue, admit, entrance, scan, pools);
             }
             (Operation::Waive { admit, scanned_at }, Some(Outcome::Admission(_))) => {
                 let scan = match scanned_at {
                     Some(at) => Scan::offline(admit, *at),
                     None => self.online_scan(step, admit, Verdict::LetIn, pools),
                 };
-                self.scan(venue, admit, Scan { waives: true, ..scan }, pools);
+                self.scan(venue, admit, entrance, Scan { waives: true, ..scan }, pools);
             }
             (Operation::MergeScans { scans }, Some(Outcome::Merged { .. })) => {
                 for scan in scans {
-                    self.scan(venue, &scan.admit, Scan::offline(&scan.admit, scan.at), pools);
+                    self.scan(venue, &scan.admit, entrance, Scan::offline(&scan.admit, scan.at), pools);
+                }
+            }
+            (
+                Operation::AdmitAt {
+                    admit,
+                    checkpoint,
+                    let_in,
+                    scanned_at,
+                },
+                Some(Outcome::Admission(_)),
+            ) => {
+                let mut scan = match scanned_at {
+                    Some(at) => Scan::offline(admit, *at),
+                    None if *let_in => self.online_scan(step, admit, Verdict::LetIn, pools),
+                    None => self.online_scan(step, admit, Verdict::BuildingFull, pools),
+                };
+                scan.waives = *let_in;
+                self.scan(venue, admit, checkpoint, scan, pools);
+            }
+            (Operation::MergeScansAt { scans }, Some(Outcome::Merged { .. })) => {
+                for (scan, gate) in scans {
+                    self.scan(venue, &scan.admit, gate, Scan::offline(&scan.admit, scan.at), pools);
                 }
             }
             (Operation::Annul { device, device_seq }, Some(Outcome::Admission(_))) => {
@@ -196,6 +241,9 @@ impl Gates {
         let Some(known) = self.tickets.get(&ticket) else {
             return Verdict::Unknown;
         };
+        if known.scans.len() < STORED_SCANS && known.misplaced.contains(&(device.to_owned(), device_seq)) {
+            return Verdict::WrongProduct;
+        }
         let verdicts = known.verdicts(known.void);
         let of = |decided: &&(&(String, u64), Verdict)| (decided.0.0.as_str(), decided.0.1) == (device, device_seq);
         // A scan that is missing counts as a duplicate, as in the product: it stores a limited number of scans per
@@ -217,6 +265,20 @@ impl Gates {
     /// Like [`Gates::is_admitted`], and also true for a used pass.
     pub(super) fn is_used(&self, booking: BookingId, lines: &[u16]) -> bool {
         self.is_admitted(booking, lines) || self.passes.is_used(booking, lines)
+    }
+
+    /// True if the ticket belongs to the booking, and was neither cancelled nor replaced.
+    pub(super) fn is_valid(&self, booking: BookingId, ticket: TicketId) -> bool {
+        ticket.seq == booking.seq && self.tickets.get(&ticket).is_some_and(|ticket| !ticket.void)
+    }
+
+    /// The position of a scan's door among those of its product; 0 for the entrance, and for an unknown scan.
+    pub(super) fn door(&self, ticket: TicketId, device: &str, device_seq: u64) -> usize {
+        let scan = self
+            .tickets
+            .get(&ticket)
+            .and_then(|ticket| ticket.scans.get(&(device.to_owned(), device_seq)));
+        scan.map_or(0, |scan| scan.door.position)
     }
 
     /// True if the ticket permits re-entry.
@@ -254,6 +316,8 @@ impl Gates {
                 void: false,
                 validity: None,
                 scans: BTreeMap::new(),
+                misplaced: BTreeSet::new(),
+                counted: Vec::new(),
             });
             (issued.line, issued.void) = (line, false);
         }
@@ -276,9 +340,9 @@ impl Gates {
         let Some(ticket) = self.tickets.get_mut(&id) else {
             return;
         };
-        let before = ticket.net_entries();
         change(ticket);
         let after = ticket.net_entries();
+        let before = std::mem::replace(&mut ticket.counted, after.clone());
         let before = before.into_iter().map(|(hour, people)| (hour, -people));
         for (hour, people) in before.chain(after) {
             *self.net_entries.entry((id.venue, ticket.day, hour)).or_default() += people;
@@ -310,7 +374,7 @@ impl Gates {
     }
 
     /// Records a scan, unless it was recorded before.
-    fn scan(&mut self, venue: VenueNo, admit: &Admit, scan: Scan, pools: &Pools) {
+    fn scan(&mut self, venue: VenueNo, admit: &Admit, gate: &Checkpoint, mut scan: Scan, pools: &Pools) {
         let name = (venue, admit.device.clone(), admit.device_seq);
         if self.scans.contains_key(&name) {
             return;
@@ -318,6 +382,18 @@ impl Gates {
         self.scans.insert(name, admit.ticket);
         if admit.ticket.venue != venue {
             return;
+        }
+        // Every gate lets visitors out, and reports a void ticket as void.
+        let entering = self
+            .tickets
+            .get_mut(&admit.ticket)
+            .filter(|ticket| !scan.exit && !ticket.void);
+        if let (Some(ticket), Some(definition)) = (entering, pools.definition(venue)) {
+            let Some(door) = Door::at(gate, definition, &ticket.slot) else {
+                ticket.misplaced.insert((admit.device.clone(), admit.device_seq));
+                return;
+            };
+            scan.door = door;
         }
         self.change(admit.ticket, |ticket| {
             if ticket.validity.is_none() {
@@ -343,13 +419,16 @@ impl Gates {
 
 impl Ticket {
     /// Entries (1) and exits (-1) with this ticket, by hour. If an entry follows an entry, the visitor has left in
-    /// between without a scan, so an exit is added.
+    /// between without a scan, so an exit is added. A visitor who goes on to a further door counts once.
     fn net_entries(&self) -> Vec<(i64, i64)> {
         let mut net_entries = Vec::new();
-        let mut inside = false;
+        let (mut inside, mut passed) = (false, BTreeSet::new());
         let decided = self.verdicts(self.void).into_iter();
         for (name, _) in decided.filter(|(_, verdict)| verdict.is_accepted()) {
             let Some(scan) = self.scans.get(name) else { continue };
+            if !scan.exit && passed.insert(scan.door.position) && inside {
+                continue;
+            }
             let hour = scan.at.0.div_euclid(HOUR);
             if inside && !scan.exit {
                 net_entries.push((hour, -1));
@@ -367,12 +446,16 @@ impl Ticket {
         };
         let last = Timestamp(validity.until.0 + SAME_DAY_MARGIN).max(validity.from);
         let mut scans: Vec<(&(String, u64), &Scan)> = self.scans.iter().collect();
-        if self.scans.values().any(|scan| scan.is_waived(validity)) {
+        if self
+            .scans
+            .values()
+            .any(|scan| scan.is_waived(validity) || scan.door.midnight.is_some())
+        {
             scans.sort_by_key(|(name, scan)| (scan.at, *name));
         } else {
             scans.sort_by_key(|(name, scan)| (scan.at.clamp(validity.from, last), *name));
         }
-        let (mut inside, mut has_entered) = (false, false);
+        let (mut inside, mut passed) = (false, BTreeSet::new());
         let mut decide = |scan: &Scan| {
             if scan.annulled {
                 return Verdict::Annulled;
@@ -388,24 +471,23 @@ impl Ticket {
                     Verdict::NotInside
                 };
             }
-            if (inside && !validity.exits_unscanned) || (has_entered && !validity.re_entry) {
+            let has_entered = passed.contains(&scan.door.position);
+            let may_return = validity.re_entry && scan.door.position == 0 && (!inside || validity.exits_unscanned);
+            if has_entered && !may_return {
                 return Verdict::Duplicate;
             }
-            if scan.is_waived(validity) {
-                (inside, has_entered) = (true, true);
-                return Verdict::Waived;
+            let is_near = (validity.from.0 - SAME_DAY_MARGIN..=validity.until.0 + SAME_DAY_MARGIN).contains(&scan.at.0);
+            let verdict = match scan.is_in_time(validity) {
+                false if scan.waives => Verdict::Waived,
+                false if !is_near || scan.door.midnight.is_some() => Verdict::WrongDay,
+                false if scan.at < validity.from || !has_entered => Verdict::OutsideWindow,
+                _ => scan.full.unwrap_or(Verdict::Accepted),
+            };
+            if verdict.is_accepted() {
+                inside = true;
+                passed.insert(scan.door.position);
             }
-            if scan.at.0 < validity.from.0 - SAME_DAY_MARGIN || scan.at.0 > validity.until.0 + SAME_DAY_MARGIN {
-                return Verdict::WrongDay;
-            }
-            if scan.at < validity.from || (scan.at > validity.until && !has_entered) {
-                return Verdict::OutsideWindow;
-            }
-            if scan.full == Some(Verdict::BuildingFull) {
-                return Verdict::BuildingFull;
-            }
-            (inside, has_entered) = (true, true);
-            scan.full.unwrap_or(Verdict::Accepted)
+            verdict
         };
         scans.into_iter().map(|(name, scan)| (name, decide(scan))).collect()
     }

@@ -9,11 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::invoices::{Document, DocumentKind};
 use rotunda_booking::ledger::LedgerLine;
+use rotunda_booking::time::Timestamp;
 
 use super::Invariant;
 use super::books::VenueBooks;
 use super::evidence::{Evidence, Step, catalogue_of};
-use super::prices::is_contained_tax;
+use super::prices::is_rounded_tax;
 use super::verdict::{Finding, Verdict};
 use crate::documents::SeenDocument;
 
@@ -43,7 +44,10 @@ impl Invariant for Invoices {
         let mut stored = BTreeMap::new();
         for (shard, venue, books) in evidence.books() {
             let mut wrong = number_errors(books, &mut verdict);
-            wrong.extend(ledger_errors(books, !lacked_seller.contains(&venue)));
+            let steps = evidence.shards[&shard].steps.iter();
+            let parts = steps.flat_map(|step| step.parts.iter().map(|part| (part.booking, step.now)));
+            let parts = parts.filter_map(|(booking, at)| (booking.venue == venue).then_some((booking.seq, at)));
+            wrong.extend(ledger_errors(books, &parts.collect(), !lacked_seller.contains(&venue)));
             wrong.extend(credit_errors(&books.documents));
             for text in wrong {
                 verdict.add(evidence.finding_at_end(shard, format!("venue {venue}: {text}")));
@@ -86,8 +90,9 @@ fn number_errors(books: &VenueBooks, verdict: &mut Verdict) -> Vec<String> {
     wrong
 }
 
-/// Compares the documents with the ledger. If `is_complete`, no item for money may lack a document.
-fn ledger_errors(books: &VenueBooks, is_complete: bool) -> Vec<String> {
+/// Compares the documents with the ledger. If `is_complete`, no item for money may lack a document. `parts` has
+/// the booking and time of each refund of single tickets.
+fn ledger_errors(books: &VenueBooks, parts: &BTreeSet<(u64, Timestamp)>, is_complete: bool) -> Vec<String> {
     let mut wrong = Vec::new();
     let lines: BTreeMap<u64, &LedgerLine> = books.ledger.iter().map(|line| (line.number, line)).collect();
     let mut documented = BTreeSet::new();
@@ -109,7 +114,9 @@ fn ledger_errors(books: &VenueBooks, is_complete: bool) -> Vec<String> {
                 ));
             }
             let rate = line.tax_basis_points.unwrap_or(0);
-            if !is_contained_tax(line.tax, line.total, rate) {
+            // A part returns the difference between two rounded taxes, so that all parts add up to the invoice's tax.
+            let is_part = sign < 0 && parts.contains(&(document.booking, document.at));
+            if !is_rounded_tax(line.tax, line.total, rate, 1 + u8::from(is_part)) {
                 let (tax, total) = (line.tax, line.total);
                 wrong.push(format!("{name} shows a tax of {tax} in {total} at {rate} basis points"));
             }

@@ -110,6 +110,9 @@ fn describe_step(shard: u64, step: &Step) -> String {
         Operation::Voucher(command) => command.name(),
     };
     text.push_str(name);
+    if step.by.is_manager() {
+        text.push_str(" by a manager");
+    }
     if let Some(id) = step.booking() {
         let _ = write!(text, " {id}");
     }

@@ -2,9 +2,9 @@
 //!
 //! The check keeps a ledger of its own. A confirmation adds a booking's total and persons, a cancellation subtracts
 //! them (line by line or all together), and rebooking replaces the old amounts by the new ones. The sums must match the
-//! catalogue (`prices`, `fees`), the totals shown to buyers, the issued tickets, and the sold places in every replica's final
-//! state. Where the replay has read the ledger that the product keeps itself, each of its lines must post its items to
-//! the right accounts, and the items of each booking must add up to the same sum.
+//! catalogue (`prices`, `fees`, `terms`), the totals shown to buyers, the issued tickets, and the sold places in every
+//! replica's final state. Where the replay has read the ledger that the product keeps itself, each of its lines must
+//! post its items to the right accounts, and the items of each booking must add up to the same sum.
 //!
 //! Of orders, only the persons are counted here. Invariants I14 and I16 check their money.
 
@@ -97,6 +97,12 @@ impl Sale {
         self.lines.values().fold((0, 0), add)
     }
 
+    /// Its share of the money and persons of all confirmed bookings.
+    fn confirmed(&self) -> (i64, i64) {
+        let (money, persons) = self.sum();
+        (if self.lines.is_empty() { 0 } else { money + self.fees }, persons)
+    }
+
     /// Cancels lines, or all if none is given. Returns the money and persons that they had.
     fn reverse(&mut self, lines: &[u16]) -> (i64, i64) {
         let before = self.sum();
@@ -138,27 +144,9 @@ impl Books {
                     wrong.push(format!("{held} persons were held and {sold} sold"));
                 }
             }
-            (Operation::Cancel { booking, lines, .. }, Some(Outcome::Booking(view))) => {
+            (Operation::Cancel { .. } | Operation::Overrule(_), Some(Outcome::Booking(view))) => {
                 verdict.count("reversals", 1);
-                let sale = self.sold.entry(*booking).or_default();
-                let before = sale.sum();
-                let (money, persons) = sale.reverse(lines);
-                let paid_fees = std::mem::replace(&mut sale.fees, fees::kept(view));
-                // The sums are those of confirmed bookings.
-                let money = money + paid_fees - if sale.lines.is_empty() { 0 } else { sale.fees };
-                // A completely cancelled booking still shows the total that it had before its last lines were
-                // cancelled.
-                let total = sale.fees + if sale.lines.is_empty() { before.0 } else { sale.sum().0 };
-                if view.total != total {
-                    wrong.push(format!(
-                        "the response shows {} after a cancellation that leaves {total}",
-                        view.total
-                    ));
-                }
-                sale.tickets = valid_tickets(view);
-                let tickets = sale.shown.last().map_or(0, |shown| shown.2);
-                sale.shown.push((step.index, total, tickets));
-                self.add(shard, step.index, -money, -persons);
+                wrong.extend(self.cancel(shard, step, view));
             }
             (
                 Operation::Rebook { booking, .. },
@@ -175,6 +163,8 @@ impl Books {
                 let before = before.map(|(_, line)| line.clone()).collect();
                 wrong.extend(sum_errors(view));
                 wrong.extend(line_errors(pools, view, before, step, verdict));
+                // A ticket that a manager moves must be replaced.
+                sale.tickets.retain(|ticket| !step.by.tickets().contains(&ticket.id));
                 let keeps_tickets = step.rules >= Rules::V2;
                 wrong.extend(kept_tickets_error(&sale.tickets, &valid_tickets(view), keeps_tickets));
                 let (money, persons) = sale.reverse(&[]);
@@ -198,12 +188,15 @@ impl Books {
                 None => finding,
             });
         }
-        let cancelled = step.legs.iter().find_map(|change| match change {
-            LegChange::Cancelled(..) | LegChange::Exchanged(_) => {
-                Some((change.booking(), pools.persons(change.booking())))
-            }
+        let exchanged = step.legs.iter().find_map(|change| match change {
+            LegChange::Exchanged(view) => Some(view),
             _ => None,
         });
+        let cancelled = step
+            .cancelled_leg
+            .as_ref()
+            .or(exchanged)
+            .map(|leg| (leg.id, pools.persons(leg.id)));
         pools.follow(step);
         if let Some((booking, before)) = cancelled {
             self.add(shard, step.index, 0, pools.persons(booking) - before);
@@ -214,6 +207,40 @@ impl Books {
                 self.add(shard, step.index, 0, pools.persons(view.id));
             }
         }
+    }
+
+    /// Takes back the lines and single tickets of a cancellation, and checks the total that its response shows.
+    fn cancel(&mut self, shard: u64, step: &Step, view: &BookingView) -> Option<String> {
+        let sale = self.sold.entry(step.named_booking()?).or_default();
+        let before = sale.confirmed();
+        let (_, last_total, mut tickets) = sale.shown.last().copied().unwrap_or_default();
+        for part in &step.parts {
+            if let (Some(line), Some((money, persons))) = (
+                sale.priced.get_mut(usize::from(part.line)),
+                sale.lines.get_mut(&part.line),
+            ) {
+                line.quantity = line.quantity.saturating_sub(part.quantity);
+                *money -= line.unit_price * i64::from(part.quantity);
+                *persons -= part.tickets.len() as i64;
+                tickets -= part.tickets.len() as i64;
+            }
+        }
+        if let Operation::Cancel { lines, .. } = &step.command.operation {
+            sale.reverse(lines);
+        }
+        let paid_fees = std::mem::replace(&mut sale.fees, fees::kept(view));
+        let after = sale.confirmed();
+        // A completely cancelled booking still shows the price of its last lines.
+        let total = if sale.lines.is_empty() {
+            last_total - paid_fees + sale.fees
+        } else {
+            after.0
+        };
+        sale.tickets = valid_tickets(view);
+        sale.shown.push((step.index, total, tickets));
+        self.add(shard, step.index, after.0 - before.0, after.1 - before.1);
+        let shown = view.total;
+        (shown != total).then(|| format!("the response shows {shown} after a cancellation that leaves {total}"))
     }
 
     /// Adds a booking's lines and checks its tickets. Returns the number of persons.

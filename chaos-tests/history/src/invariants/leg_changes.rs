@@ -52,6 +52,17 @@ pub(super) fn holds_leg(operation: &Operation) -> bool {
     matches!(operation, Operation::Order(command) if matches!(**command, OrderCommand::HoldLeg(_)))
 }
 
+/// The step that a command asks of a leg.
+pub(super) fn leg_step(operation: &Operation) -> Option<&LegStep> {
+    let Operation::Order(command) = operation else {
+        return None;
+    };
+    match &**command {
+        OrderCommand::Leg { step, .. } => Some(step),
+        _ => None,
+    }
+}
+
 /// The legs of one shard.
 #[derive(Default)]
 pub(super) struct LegFollower {

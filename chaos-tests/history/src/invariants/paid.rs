@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use rotunda_booking::ids::VenueNo;
 use rotunda_booking::ledger::Account;
 use rotunda_booking::money::Payable;
-use rotunda_booking::orders::{DebitSource, OrderStatus, RefundState};
+use rotunda_booking::orders::{Cancellation, DebitSource, OrderStatus, RefundState};
 use rotunda_booking::outcome::{BookingStatus, BookingView};
 use rotunda_booking::vouchers::Voucher;
 
@@ -134,9 +134,11 @@ fn check_discount(order: &FinalOrder<'_>, debits: &Debits<'_>, verdict: &mut Ver
         && remaining
             .all(|line| line.cancelled || line.total == 0 || line.total == line.unit_price * i64::from(line.quantity));
     let waivable = record.state.exchanges.len() as i64 * (Payable::of(&order.view.currency).minimum - 1);
+    // Single tickets leave their line with their share of its discount.
+    let has_shrunk = given < promised && record.state.cancellations.iter().any(Cancellation::has_tickets);
     if !(0..=waivable).contains(&given) && !has_code && !is_freed {
         verdict.add(order.finding(&format!("it has a discount of {given} without a use of a promo code")));
-    } else if given != promised && record.state.exchanges.is_empty() {
+    } else if given != promised && !has_shrunk && record.state.exchanges.is_empty() {
         verdict.add(order.finding(&format!(
             "it shows a discount of {promised}, but its lines have {given}"
         )));

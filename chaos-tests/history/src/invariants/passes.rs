@@ -152,7 +152,9 @@ impl Passes {
             }
         }
         match (&step.command.operation, step.effect()) {
-            (Operation::Cancel { booking, lines, .. }, Some(_)) if self.is_used(*booking, lines) => {
+            (Operation::Cancel { booking, lines, .. }, Some(_))
+                if !step.by.is_manager() && self.is_used(*booking, lines) =>
+            {
                 self.wrong
                     .push(format!("a used pass of booking {booking} was cancelled"));
             }

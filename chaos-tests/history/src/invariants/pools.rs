@@ -20,6 +20,7 @@ use rustc_hash::FxHashMap;
 use self::limits::Sale;
 use super::evidence::{Step, catalogue_of};
 use super::leg_changes::LegChange;
+use super::overrule::Part;
 
 /// Length of the intervals (buckets) in which visitors and guides are counted, in milliseconds.
 const BUCKET: i64 = 5 * 60 * 1000;
@@ -141,6 +142,7 @@ impl Pools {
     /// Updates the pools by the places that a command took and returned.
     pub(super) fn follow(&mut self, step: &Step) {
         let Some(outcome) = step.effect() else { return };
+        step.parts.iter().for_each(|part| self.release_part(part));
         for change in &step.legs {
             match change {
                 LegChange::Held(view) => self.hold(step.command.venue, view),
@@ -386,6 +388,18 @@ impl Pools {
         self.add_or_remove(id.venue, &back, -1);
         if taken.lines.iter().any(|line| line.persons > 0) || taken.sale.goods.iter().any(|good| good.1 > 0) {
             self.taken.insert(id, taken);
+        }
+    }
+
+    fn release_part(&mut self, part: &Part) {
+        let line = self
+            .taken
+            .get_mut(&part.booking)
+            .and_then(|taken| taken.lines.get_mut(usize::from(part.line)));
+        if let (Some(line), Some(venue)) = (line, self.venues.get_mut(&part.booking.venue)) {
+            let (slot, persons) = (line.slot.clone(), part.tickets.len() as i64);
+            line.persons -= persons;
+            venue.shift(&Place { slot, persons }, |slot, persons| slot.confirmed -= persons, -1);
         }
     }
 

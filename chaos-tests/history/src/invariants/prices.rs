@@ -26,10 +26,10 @@ pub(super) fn live_totals(view: &BookingView) -> impl Iterator<Item = (u16, i64)
     all.filter_map(|(number, total, cancelled)| (!cancelled).then_some((number, total)))
 }
 
-/// Tax is rounded to the nearest minor unit, such as a cent, so it differs from the exact amount by at most half of one.
-pub(super) fn is_contained_tax(tax: i64, total: i64, basis_points: u32) -> bool {
+/// Tax is rounded to the nearest minor unit, such as a cent, so each rounding moves it by at most half of one.
+pub(super) fn is_rounded_tax(tax: i64, total: i64, basis_points: u32, roundings: u8) -> bool {
     let gross = i128::from(WHOLE) + i128::from(basis_points);
-    2 * (i128::from(tax) * gross - i128::from(total) * i128::from(basis_points)).abs() <= gross
+    2 * (i128::from(tax) * gross - i128::from(total) * i128::from(basis_points)).abs() <= gross * i128::from(roundings)
 }
 
 /// Compares the totals of a booking that has no discount with its unit prices.
@@ -123,7 +123,7 @@ pub(super) fn goods_errors(pools: &Pools, view: &BookingView) -> Vec<String> {
 }
 
 fn tax_error(tax: i64, total: i64, rate: u32) -> Option<String> {
-    let is_wrong = !is_contained_tax(tax, total, rate);
+    let is_wrong = !is_rounded_tax(tax, total, rate, 1);
     is_wrong.then(|| format!("{tax} is not the tax contained in {total} at {rate} basis points"))
 }
 

@@ -6,28 +6,27 @@
 //! its index, and that the index of a booking's read is at least as high as any index that a client had seen before the
 //! read was sent, unless the response is marked as possibly stale.
 
+mod answers;
 mod booking;
+mod expected;
 
-use rotunda_booking::command::{LineRequest, Operation, Rules};
+use rotunda_booking::command::{LineRequest, Operation};
 use rotunda_booking::ids::{BookingId, CommandKey, VenueNo};
 use rotunda_booking::outcome::{BookingStatus, LineView, Outcome, RefusalCode};
 use rotunda_booking::time::Timestamp;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use self::booking::{Booking, lines_of};
+use self::answers::Answers;
+use self::booking::Booking;
 use crate::invariants::Invariant;
 use crate::invariants::evidence::{Evidence, Shard, Step};
 use crate::invariants::gates::Gates;
 use crate::invariants::leg_changes::LegChange;
 use crate::invariants::log_order::for_each_in_real_time_order;
 use crate::invariants::pools::Pools;
-use crate::invariants::prices::live_totals;
 use crate::invariants::verdict::{Entity, Finding, Verdict};
 use crate::lines::{Op, OpKind, OpOutcome};
 use crate::messages::{AdmissionResult, Money, OpResponse, ResponseLine};
-
-/// How often a hold can be extended.
-const MAX_EXTENSIONS: u8 = 3;
 
 /// The checker by log index.
 pub struct Witness;
@@ -84,6 +83,7 @@ struct State {
     pools: Pools,
     gates: Gates,
     bookings: FxHashMap<BookingId, Booking>,
+    answers: FxHashMap<BookingId, Answers>,
 }
 
 /// Applies the log of a shard, and checks each reply and each read. `reads` are sorted by index.
@@ -160,33 +160,12 @@ impl State {
                 if self.pools.fits(step.command.venue, &request.lines) == Some(false) {
                     wrong.push("a hold was granted although a pool had no room".to_owned());
                 }
+                self.require_answers(view);
                 if self.bookings.insert(view.id, Booking::of(view)).is_some() {
                     wrong.push(format!("the booking id {} was issued twice", view.id));
                 }
             }
-            (
-                Operation::Extend { booking }
-                | Operation::Confirm { booking, .. }
-                | Operation::Release { booking }
-                | Operation::Cancel { booking, .. }
-                | Operation::Rebook { booking, .. },
-                _,
-            ) => {
-                let expected = self.expected(step, *booking);
-                if !expected.allows(refused) {
-                    let found = refused.map_or("done", RefusalCode::as_str);
-                    let kind = OpKind::of_operation(&step.command.operation);
-                    wrong.push(format!("{kind} of {booking} was {found}; expected: {expected}"));
-                }
-                if let Operation::Rebook { lines, .. } = &step.command.operation {
-                    wrong.extend(self.check_rebooking(*booking, lines, step));
-                }
-                if let (Some(view), Some(known)) = (step.booking_after(), self.bookings.get_mut(booking)) {
-                    known.extensions += u8::from(matches!(step.command.operation, Operation::Extend { .. }));
-                    (known.status, known.total, known.lines) = (view.status, view.total, lines_of(view));
-                    known.totals = live_totals(view).collect();
-                }
-            }
+            (Operation::Answers(command), _) => wrong.extend(self.change_answers(step, command, refused)),
             (Operation::Expire { .. }, Outcome::Expired { .. }) => {
                 for id in &step.expired {
                     if let Some(booking) = self.bookings.get_mut(id) {
@@ -195,6 +174,25 @@ impl State {
                 }
             }
             _ => {}
+        }
+        if let Some(booking) = step.named_booking() {
+            let expected = self.expected(step, booking);
+            if !expected.allows(refused) {
+                let found = refused.map_or("done", RefusalCode::as_str);
+                let kind = OpKind::of_operation(&step.command.operation);
+                wrong.push(format!("{kind} of {booking} was {found}; expected: {expected}"));
+            }
+            if let Operation::Rebook { lines, .. } = &step.command.operation {
+                wrong.extend(self.check_rebooking(booking, lines, step));
+            }
+            if let (Some(view), Some(known)) = (step.booking_after(), self.bookings.get_mut(&booking)) {
+                let extensions =
+                    known.extensions + u8::from(matches!(step.command.operation, Operation::Extend { .. }));
+                *known = Booking {
+                    extensions,
+                    ..Booking::of(view)
+                };
+            }
         }
         step.legs.iter().for_each(|change| self.follow_leg(change));
         self.gates.follow(step, &self.pools);
@@ -238,123 +236,6 @@ impl State {
             }
             _ => None,
         }
-    }
-
-    /// The reply that the simple rules expect for a command about a booking.
-    fn expected(&self, step: &Step, id: BookingId) -> Expected {
-        let (command, now) = (&step.command, step.now);
-        let operation = &command.operation;
-        let is_staff = command.actor.as_ref().is_some_and(|actor| actor.role.is_staff());
-        let Some(booking) = self.bookings.get(&id) else {
-            return Expected::Refused(RefusalCode::UnknownBooking);
-        };
-        // From version 4 of the rules on, the scans of cancelled lines do not count.
-        let concerned = |lines: &[u16]| match lines {
-            [] if step.rules >= Rules::V4 => booking.totals.keys().copied().collect(),
-            _ => lines.to_vec(),
-        };
-        match (booking.status, operation) {
-            (BookingStatus::Held, Operation::Cancel { .. } | Operation::Rebook { .. }) => {
-                Expected::Refused(RefusalCode::NotConfirmed)
-            }
-            (BookingStatus::Held, Operation::Extend { .. }) if booking.extensions >= MAX_EXTENSIONS => {
-                Expected::Refused(RefusalCode::ExtendLimit)
-            }
-            (BookingStatus::Held, _) => Expected::Done,
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if booking.lacks(lines) => {
-                Expected::Refused(RefusalCode::UnknownLine)
-            }
-            // Staff may cancel after the start if the sale is recent, which is not modelled here.
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. })
-                if is_staff && booking.has_begun(lines, now) =>
-            {
-                Expected::DoneUnless(&[
-                    RefusalCode::SlotInPast,
-                    RefusalCode::AlreadyAdmitted,
-                    RefusalCode::NotAccompanied,
-                    RefusalCode::QuantityOutOfRange,
-                ])
-            }
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if booking.has_begun(lines, now) => {
-                Expected::Refused(RefusalCode::SlotInPast)
-            }
-            (BookingStatus::Confirmed, Operation::Rebook { .. }) if booking.lines.iter().all(Option::is_none) => {
-                Expected::Refused(RefusalCode::NothingToRebook)
-            }
-            (BookingStatus::Confirmed, Operation::Rebook { .. }) if booking.has_begun(&[], now) => {
-                Expected::Refused(RefusalCode::SlotInPast)
-            }
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. })
-                if self.gates.is_used(id, &concerned(lines)) =>
-            {
-                Expected::Refused(RefusalCode::AlreadyAdmitted)
-            }
-            (BookingStatus::Confirmed, Operation::Rebook { .. }) if self.gates.is_admitted(id, &concerned(&[])) => {
-                Expected::Refused(RefusalCode::AlreadyAdmitted)
-            }
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if booking.has_goods_alone(lines) => {
-                match is_staff {
-                    // Invariant I17 knows whether a gift card was spent.
-                    true => Expected::DoneUnless(&[RefusalCode::VoucherUsedUp]),
-                    false => Expected::Refused(RefusalCode::StaffOnly),
-                }
-            }
-            // The remaining lines must be a valid booking on their own.
-            (BookingStatus::Confirmed, Operation::Cancel { lines, .. }) if !lines.is_empty() => {
-                Expected::DoneUnless(&[RefusalCode::NotAccompanied, RefusalCode::QuantityOutOfRange])
-            }
-            (BookingStatus::Confirmed, Operation::Cancel { .. }) => Expected::Done,
-            (BookingStatus::Confirmed, Operation::Rebook { .. }) => Expected::DoneUnless(OTHER_HOLD_REFUSALS),
-            (BookingStatus::Confirmed, _) => Expected::Refused(RefusalCode::AlreadyConfirmed),
-            (BookingStatus::Expired, _) => Expected::Refused(RefusalCode::HoldExpired),
-            (BookingStatus::Released, _) => Expected::Refused(RefusalCode::AlreadyReleased),
-            (BookingStatus::Cancelled, _) => Expected::Refused(RefusalCode::AlreadyCancelled),
-            (BookingStatus::Redeemed, _) => Expected::Refused(RefusalCode::AlreadyAdmitted),
-        }
-    }
-}
-
-/// Reasons to refuse a request for places that depend on more than the status of the booking.
-const OTHER_HOLD_REFUSALS: &[RefusalCode] = &[
-    RefusalCode::SoldOut,
-    RefusalCode::SlotInPast,
-    RefusalCode::NotOnSale,
-    RefusalCode::WrongChannel,
-    RefusalCode::NoticeTooShort,
-    RefusalCode::SlotClosed,
-    RefusalCode::UnknownSlot,
-    RefusalCode::UnknownProduct,
-    RefusalCode::UnknownUnit,
-    RefusalCode::QuantityOutOfRange,
-    RefusalCode::NotAccompanied,
-    RefusalCode::ClaimRequired,
-    RefusalCode::TooLarge,
-    RefusalCode::NothingToRebook,
-];
-
-enum Expected {
-    Done,
-    /// Success, or a refusal with one of the codes, whose conditions this module does not model.
-    DoneUnless(&'static [RefusalCode]),
-    Refused(RefusalCode),
-}
-
-impl Expected {
-    fn allows(&self, refused: Option<RefusalCode>) -> bool {
-        match self {
-            Expected::Done => refused.is_none(),
-            Expected::DoneUnless(codes) => refused.is_none_or(|refused| codes.contains(&refused)),
-            Expected::Refused(code) => refused == Some(*code),
-        }
-    }
-}
-
-impl std::fmt::Display for Expected {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Expected::Done | Expected::DoneUnless(_) => "done",
-            Expected::Refused(code) => code.as_str(),
-        })
     }
 }
 

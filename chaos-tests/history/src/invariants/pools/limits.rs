@@ -6,7 +6,6 @@
 use rotunda_booking::catalogue::{Offer, Stock};
 use rotunda_booking::command::{Channel, Operation};
 use rotunda_booking::ids::{BookingId, VenueNo};
-use rotunda_booking::orders::{LegStep, OrderCommand};
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::time::{DAY, ServiceDay, Timestamp};
 
@@ -130,7 +129,7 @@ impl Pools {
         let of_venue = self.taken.iter().filter(|(id, _)| id.venue == step.command.venue);
         let (own, others): (Vec<_>, Vec<_>) = of_venue.partition(|(id, _)| ends(**id));
         let channels = match wanted.sale.channel {
-            sold_in if before.is_some() && is_exchange_by_staff(step) => vec![Channel::Counter, sold_in],
+            sold_in if before.is_some() && step.by.is_staff() => vec![Channel::Counter, sold_in],
             Channel::Counter | Channel::Phone if before.is_some() => vec![Channel::Web],
             sold_in => vec![sold_in],
         };
@@ -193,18 +192,6 @@ impl Pools {
         }
         Some(found)
     }
-}
-
-fn is_exchange_by_staff(step: &Step) -> bool {
-    if let Operation::Order(command) = &step.command.operation
-        && let OrderCommand::Leg {
-            step: LegStep::Exchange(exchange),
-            ..
-        } = &**command
-    {
-        return exchange.by.is_staff();
-    }
-    step.command.is_by_staff()
 }
 
 /// The kind of places that a channel would wrongly take from a slot in which others have `sold`.

@@ -245,7 +245,7 @@ fn takes_places(op: &Op) -> bool {
 
 /// True if the operation changes a booking's number of persons in a slot but leaves it confirmed.
 fn resizes(op: &Op) -> bool {
-    op.op == OpKind::Rebook || (op.op == OpKind::Cancel && !op.request.cancel.is_empty())
+    op.op == OpKind::Rebook || (op.op == OpKind::Cancel && (!op.request.cancel.is_empty() || op.request.overruled))
 }
 
 /// The slots in an operation's request and response.
@@ -323,6 +323,17 @@ impl Slot {
                 let live = live.map(|line| (&line.slot, line.unit.as_str(), line.quantity));
                 let persons = self.persons(definition, live);
                 Some(Event::Resize { booking, persons })
+            } else if op.outcome == OpOutcome::Ok && op.request.overruled {
+                // The booking may have been cancelled before, so that the manager only returned its fees.
+                let (from, to) = (BookingStatus::Confirmed, BookingStatus::Cancelled);
+                self.operations.push(SlotOperation {
+                    invoked: *invoked,
+                    returned: u64::MAX,
+                    event: Event::Change { booking, from, to },
+                    required: false,
+                    line: op.line,
+                });
+                Some(Event::Seen { booking, status: to })
             } else {
                 shown_by(op, booking)
             };

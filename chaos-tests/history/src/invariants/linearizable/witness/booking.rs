@@ -6,6 +6,7 @@ use rotunda_booking::goods::FIRST_LINE;
 use rotunda_booking::outcome::{BookingStatus, BookingView};
 use rotunda_booking::time::Timestamp;
 
+use crate::invariants::fees;
 use crate::invariants::prices::live_totals;
 
 /// A booking, as far as the simple rules need it.
@@ -14,6 +15,8 @@ pub(super) struct Booking {
     pub(super) status: BookingStatus,
     pub(super) extensions: u8,
     pub(super) total: i64,
+    /// The fees that were not returned.
+    pub(super) fees: i64,
     /// Start of each line's slot; `None` for cancelled lines.
     pub(super) lines: Vec<Option<Timestamp>>,
     /// Total of each slot line and good that is not cancelled, by its number.
@@ -26,6 +29,7 @@ impl Booking {
             status: view.status,
             extensions: 0,
             total: view.total,
+            fees: fees::kept(view),
             lines: lines_of(view),
             totals: live_totals(view).collect(),
         }
@@ -68,7 +72,7 @@ impl Booking {
     }
 }
 
-pub(super) fn lines_of(view: &BookingView) -> Vec<Option<Timestamp>> {
+fn lines_of(view: &BookingView) -> Vec<Option<Timestamp>> {
     let lines = view.lines.iter();
     lines.map(|line| (!line.cancelled).then_some(line.slot.start)).collect()
 }
