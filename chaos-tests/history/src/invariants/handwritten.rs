@@ -9,6 +9,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "tests")]
 
+mod fees;
 mod limits;
 mod log_builder;
 mod passes;

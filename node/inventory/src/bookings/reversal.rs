@@ -88,26 +88,32 @@ impl Reversal {
     /// returned whole and charged again for those.
     pub(super) fn return_booking_fees(&mut self, booking: &Booking) {
         let whole = booking.fees_of(|line| self.lines.contains(&line));
-        // For each id of a fee and each slot line: the cancelled tickets whose fee was not returned yet.
-        let mut open: BTreeMap<(u16, u16), u32> = BTreeMap::new();
+        // For each id of a fee and each slot line: the tickets that no fee line covers yet, and the cancelled ones among
+        // them.
+        let mut open: BTreeMap<(u16, u16), (u32, u32)> = BTreeMap::new();
         let mut fees: Vec<_> = booking
             .remaining_goods()
             .filter(|(_, fee)| fee.basis.is_per_ticket)
             .collect();
-        fees.sort_by_key(|(number, _)| !whole.contains(number));
+        // After an exchange, a slot line can have several fee lines, each of which is also for its neighbours. So the
+        // fees are dealt out to the tickets in order, and each returns only its share of the cancelled ones.
+        fees.sort_by_key(|(_, fee)| (fee.basis.lines.checked_ilog2(), fee.basis.lines.trailing_zeros()));
         for (number, fee) in fees {
-            let mut quantity = fee.quantity;
+            let (mut quantity, mut undealt) = (fee.quantity, fee.quantity);
             for (index, line) in booking
                 .remaining_lines()
                 .filter(|(index, _)| (fee.basis.lines >> index) & 1 == 1)
             {
-                let open = open.entry((fee.good, index)).or_insert(match self.parts.get(&index) {
+                let taken = match self.parts.get(&index) {
                     Some(part) => part.taken.quantity,
                     None if self.lines.contains(&index) => line.quantity,
                     None => 0,
-                });
-                let returned = quantity.min(*open);
-                (quantity, *open) = (quantity - returned, *open - returned);
+                };
+                let (uncovered, cancelled) = open.entry((fee.good, index)).or_insert((line.quantity, taken));
+                let share = undealt.min(*uncovered);
+                let returned = share.min(*cancelled);
+                (undealt, *uncovered) = (undealt - share, *uncovered - share);
+                (quantity, *cancelled) = (quantity - returned, *cancelled - returned);
             }
             if quantity < fee.quantity && !whole.contains(&number) {
                 self.lines.push(number);

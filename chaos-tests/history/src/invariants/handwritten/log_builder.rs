@@ -1,6 +1,6 @@
 //! Builds the log of one shard by hand, with its venue, half-hour slots, holds and tickets.
 
-use rotunda_booking::catalogue::{ProductDefinition, ProductKind, VenueDefinition};
+use rotunda_booking::catalogue::{self, ProductDefinition, ProductKind, VenueDefinition};
 use rotunda_booking::codec;
 use rotunda_booking::command::{
     Channel, Command, Entry, HoldRequest, LineRequest, Operation, Rules, SlotPlan, SlotSpec,
@@ -74,12 +74,13 @@ impl LogBuilder {
     /// Like [`LogBuilder::new`], with a changed [`definition`] and the instants of its release.
     pub(super) fn of(venue: VenueDefinition, release: Vec<Timestamp>) -> Self {
         let mut log = LogBuilder::default();
+        let revision = catalogue::revision(&venue);
         let import = Operation::ImportVenue(Box::new(venue));
         log.append(
             0,
             import,
             Outcome::Imported {
-                revision: 1,
+                revision,
                 changed: true,
             },
         );
@@ -93,7 +94,7 @@ impl LogBuilder {
             })
             .collect();
         let plan = SlotPlan {
-            revision: 1,
+            revision,
             product: "tour".to_owned(),
             day: ServiceDay(20833),
             release,
