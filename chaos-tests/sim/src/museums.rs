@@ -1,11 +1,13 @@
 //! The venues of simulated clusters. They have few slots with few places, so that many visitors compete for the same
 //! places.
 
+pub(crate) mod doors;
 mod limits;
 mod passes;
+pub(crate) mod terms;
 
 use rotunda_booking::catalogue::{
-    BundleDefinition, BundleUnitDefinition, Checkout, Opening, ProductDefinition, ProductKind, VenueDefinition,
+    BundleDefinition, BundleUnitDefinition, Checkout, Names, Opening, ProductDefinition, ProductKind, VenueDefinition,
 };
 use rotunda_history::samples::unit;
 
@@ -18,6 +20,9 @@ pub const BUNDLE: &str = "pass";
 pub const BUNDLE_UNIT: &str = "pass-adult";
 /// Ids of the venues that sell the bundle, in the order of its legs.
 pub const BUNDLE_VENUES: [&str; 2] = ["sim-0", "sim-1"];
+
+/// Id of the venue whose rules require the name of the buyer.
+pub const VENUE_WITH_NAMES: &str = "sim-2";
 
 /// How orders are sold. Their holds are short, so that some buyers pay too late.
 fn checkout(slug: &str) -> Checkout {
@@ -73,6 +78,13 @@ fn product(slug: &str, kind: ProductKind, capacity: u32, guides: Option<u32>) ->
 pub fn with_rules(number: usize, mut venue: VenueDefinition) -> VenueDefinition {
     limits::add(number, &mut venue);
     passes::add(&mut venue);
+    terms::add(number, &mut venue);
+    doors::add(number, &mut venue);
+    if venue.slug == VENUE_WITH_NAMES {
+        for product in &mut venue.products {
+            product.form.names = Some(Names::Buyer);
+        }
+    }
     rotunda_history::samples::add_fees(&mut venue);
     venue
 }

@@ -75,7 +75,7 @@ pub struct Plan {
     /// counters, and staff change vouchers and catalogues.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub commerce: bool,
-    /// The venues also have the rules of [`crate::museums::with_rules`], and visitors hold through several channels.
+    /// The venues also have the rules of [`crate::museums::with_rules`], and visitors, gates and staff use them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub museum_rules: bool,
     /// Nodes that join and leave, an operator who moves replicas, and faults that interrupt the jobs.

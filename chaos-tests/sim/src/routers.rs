@@ -246,22 +246,24 @@ impl RouterCluster {
         venue: VenueNo,
         order: OrderCommand,
     ) -> Result<Outcome, ClusterError> {
-        self.submit_as(None, key, venue, order).await
+        self.submit_as(None, key, venue, Operation::Order(Box::new(order)))
+            .await
     }
 
-    async fn submit_as(
+    /// Sends a command, and records it in the history.
+    pub(crate) async fn submit_as(
         &self,
         actor: Option<Box<Actor>>,
         key: Option<CommandKey>,
         venue: VenueNo,
-        order: OrderCommand,
+        operation: Operation,
     ) -> Result<Outcome, ClusterError> {
         let command = Command {
             key,
             fingerprint: 0,
             venue,
             actor,
-            operation: Operation::Order(Box::new(order)),
+            operation,
         };
         self.maybe_die().await;
         let op = Op::of_command(self.name.clone(), &command, self.elapsed_ns());

@@ -68,7 +68,7 @@ impl Shop {
                 Arc::clone(offers),
                 tickets.clone(),
                 vouchers.cloned(),
-                plan.seed,
+                plan,
             )
         };
         buyers.map(buyer).collect()

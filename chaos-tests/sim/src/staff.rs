@@ -315,12 +315,15 @@ impl Staff {
             .map(drop)
     }
 
-    /// Changes the stocks, and a price, a price rule or a tax rate. The venue without a bundle also loses and regains
-    /// its seller.
+    /// Changes the stocks, the fee for a change, and a price, a price rule or a tax rate. The venue without a bundle
+    /// also loses and regains its seller.
     fn change(&mut self, venue: &mut VenueDefinition) -> Option<()> {
         for stock in venue.goods.iter_mut().filter_map(|good| good.stock.as_mut()) {
             let (Stock::Total(count) | Stock::PerDay(count)) = stock;
             *count = count.saturating_add_signed(*self.rng.pick(&[-3, 0, 2, 3])?);
+        }
+        if let Some(steps) = &mut venue.terms.change {
+            steps.first_mut()?.fee = *self.rng.pick(&[0, 30, 120])?;
         }
         let product = venue.products.first_mut()?;
         match self.rng.below(4) {

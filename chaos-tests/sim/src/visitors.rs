@@ -4,6 +4,7 @@
 //! orders, through routers ([`Buyer`]).
 
 mod buyer;
+mod changes;
 mod gate;
 mod offers;
 mod passes;
@@ -13,10 +14,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use rotunda_booking::command::{Channel, Command, HoldExtras, HoldRequest, LineRequest, Operation, SlotChange};
+use rotunda_booking::command::{
+    Actor, Channel, Command, HoldExtras, HoldRequest, LineRequest, Operation, Role, SlotChange,
+};
 use rotunda_booking::goods::GoodRequest;
 use rotunda_booking::ids::{BookingId, CommandKey, SlotRef, VenueNo};
-use rotunda_booking::outcome::{BookingStatus, Outcome};
+use rotunda_booking::outcome::{BookingStatus, BookingView, Outcome};
 use rotunda_booking::query::{Answer, Query};
 use rotunda_booking::time::ServiceDay;
 use rotunda_history::samples;
@@ -25,6 +28,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 pub use self::buyer::Buyer;
+use self::changes::set_answers;
 use self::gate::Gate;
 pub use self::gate::SharedTickets;
 pub use self::offers::{import_venues, with_later_slots};
@@ -32,6 +36,7 @@ use rotunda_history::lines::{Line, Op, OpKind, OpOutcome};
 use rotunda_history::messages::{OpRequest, OpResponse};
 
 use super::cluster::START_MS;
+use super::museums::VENUE_WITH_NAMES;
 use super::plan::{Plan, VisitorPlan};
 use super::rng::SeededRng;
 
@@ -191,6 +196,7 @@ impl Visitor {
     async fn step(&mut self) {
         match self.rng.below(100) {
             0..8 if self.has_rules => self.use_pass().await.unwrap_or_default(),
+            8..14 if self.has_rules => self.buy_and_change().await.unwrap_or_default(),
             0..40 => self.hold().await,
             40..52 => {
                 self.change(|booking, rng, _| Operation::Confirm {
@@ -230,11 +236,17 @@ impl Visitor {
         let Some(offer) = self.rng.pick(&self.offers).cloned() else {
             return;
         };
+        let offers = Arc::clone(&self.offers);
+        self.hold_among(offer, &offers).await;
+    }
+
+    /// Holds places of `offer`, and sometimes of another one of its venue.
+    async fn hold_among(&mut self, offer: Offer, offers: &[Offer]) -> Option<BookingView> {
         let mut lines = vec![self.line(&offer)];
         let secret = self.rng.number() | 1;
         // Some visitors add a line in a second slot, which they may cancel later.
         let of_venue = |other: &&Offer| other.venue == offer.venue;
-        let others: Vec<Offer> = self.offers.iter().filter(of_venue).cloned().collect();
+        let others: Vec<Offer> = offers.iter().filter(of_venue).cloned().collect();
         if self.rng.per_mille(250)
             && let Some(other) = self.rng.pick(&others)
         {
@@ -250,7 +262,13 @@ impl Visitor {
             self.buys_goods.then(|| random_goods(&mut self.rng, false)).flatten(),
         );
         let command = self.command(offer.venue, operation);
-        self.submit(command, offer.slug).await;
+        let Outcome::Booking(held) = self.submit(command, offer.slug).await? else {
+            return None;
+        };
+        if self.has_rules && held.venue == VENUE_WITH_NAMES && self.rng.per_mille(850) {
+            self.send(held.id.venue, set_answers(held.id, 0)).await;
+        }
+        Some(held)
     }
 
     fn line(&mut self, offer: &Offer) -> LineRequest {
@@ -293,8 +311,16 @@ impl Visitor {
             return;
         };
         for operation in operations {
+            let operation = if self.has_rules {
+                gate::at_doors(operation)
+            } else {
+                operation
+            };
             let mut command = self.command(venue, operation);
-            if matches!(command.operation, Operation::MergeScans { .. }) {
+            if matches!(
+                command.operation,
+                Operation::MergeScans { .. } | Operation::MergeScansAt { .. }
+            ) {
                 // As the router sends it: without a key, because merging scans is idempotent.
                 (command.key, command.fingerprint) = (None, 0);
             }
@@ -341,6 +367,23 @@ impl Visitor {
             request.lines.iter_mut().for_each(|line| line.quantity += 1);
         }
         self.submit(command, slug).await;
+    }
+
+    async fn send(&mut self, venue: VenueNo, operation: Operation) -> Option<Outcome> {
+        self.send_as(None, venue, operation).await
+    }
+
+    /// Sends a new command, with the token of staff if it has a role.
+    async fn send_as(&mut self, role: Option<Role>, venue: VenueNo, operation: Operation) -> Option<Outcome> {
+        let slug = self.offers.iter().find(|offer| offer.venue == venue)?.slug.clone();
+        let mut command = self.command(venue, operation);
+        if let Operation::Pass(_) | Operation::Annul { .. } | Operation::Answers(_) = command.operation {
+            // Without a key, so that a command that is sent again is applied again.
+            (command.key, command.fingerprint) = (None, 0);
+        }
+        let (name, address) = (self.name.clone(), String::new());
+        command.actor = role.map(|role| Box::new(Actor { name, role, address }));
+        self.submit(command, slug).await
     }
 
     async fn submit(&mut self, command: Command, slug: String) -> Option<Outcome> {

@@ -2,7 +2,7 @@
 //! holds the first leg, the places at this venue. Then each other venue holds its places. If one refuses, the order is
 //! released. Also extends orders and sets their contacts.
 
-use rotunda_booking::command::{Channel, HoldExtras, HoldRequest, LineRequest};
+use rotunda_booking::command::{Channel, HoldExtras, HoldRequest, LineRequest, Operation};
 use rotunda_booking::ids::{CommandKey, VenueNo};
 use rotunda_booking::orders::{Contact, LegPlaces, NewLeg, NewOrder, OrderCommand, OrderId, OrderView, Report};
 use rotunda_booking::outcome::{Outcome, RefusalCode};
@@ -76,8 +76,13 @@ impl Router {
     pub async fn report_as_staff(&self, order: OrderId, report: Report) -> Option<OrderView> {
         let nonce = self.cluster.random();
         let command = OrderCommand::Report { order, nonce, report };
+        self.change_as_staff(order, Operation::Order(Box::new(command))).await
+    }
+
+    /// Like [`Router::report_as_staff`], for any command that returns the order.
+    pub async fn change_as_staff(&self, order: OrderId, operation: Operation) -> Option<OrderView> {
         let (key, actor) = (Some(self.cluster.new_key()), Some(staff::actor()));
-        match self.cluster.submit_as(actor, key, order.venue, command).await {
+        match self.cluster.submit_as(actor, key, order.venue, operation).await {
             Ok(Outcome::Order(view)) => Some(*view),
             _ => None,
         }

@@ -34,12 +34,18 @@ pub(super) fn counts(
     counts.insert("answers replayed", replayed as u64);
     let unknown = operations.iter().filter(|op| op.outcome == OpOutcome::Unknown).count();
     counts.insert("requests without an answer", unknown as u64);
+    for (name, code) in [
+        ("sales without names refused", "answers_required"),
+        ("changes of names refused", "answers_locked"),
+    ] {
+        counts.insert(name, operations.iter().filter(|op| op.code() == code).count() as u64);
+    }
     // First, so that the counts below replace those of the same name.
     counts.extend(orders(verdicts));
     for (name, count) in booking_changes(operations) {
         counts.insert(name, count);
     }
-    counts.extend(waivers_and_passes(verdicts));
+    counts.extend(at_gates(verdicts));
     let all = verdicts.iter().flat_map(|verdict| verdict.looked_at.iter().copied());
     counts.extend(all.filter(|(name, _)| *name == "sales under limits"));
     for name in placement(history) {
@@ -132,11 +138,11 @@ fn placement(history: &SavedHistory) -> impl Iterator<Item = &'static str> {
 }
 
 /// Numbers of waivers, new or repeated, that admitted a visitor outside the ticket's window. Invariant I6 counts them,
-/// because a response in the history says only that the visitor was accepted. It also counts the use of passes.
-fn waivers_and_passes(verdicts: &[Verdict]) -> impl Iterator<Item = (&'static str, u64)> {
+/// because a response in the history says only that the visitor was accepted. It also counts passes and doors.
+fn at_gates(verdicts: &[Verdict]) -> impl Iterator<Item = (&'static str, u64)> {
     let of_gates = verdicts.iter().filter(|verdict| verdict.id == "I6");
     let counts = of_gates.flat_map(|verdict| verdict.looked_at.iter().copied());
-    counts.filter(|(name, _)| name.starts_with("waived") || name.ends_with("passes"))
+    counts.filter(|(name, _)| name.starts_with("waived") || name.ends_with("passes") || name.ends_with("doors"))
 }
 
 /// Numbers of sales, orders, payments, vouchers, invoices, events and deliveries that their invariants have checked.
@@ -148,7 +154,7 @@ fn orders(verdicts: &[Verdict]) -> impl Iterator<Item = (&'static str, u64)> {
 }
 
 /// How often bookings were changed after the sale, and tickets scanned.
-fn booking_changes(operations: &[Op]) -> [(&'static str, u64); 5] {
+fn booking_changes(operations: &[Op]) -> [(&'static str, u64); 6] {
     let done = |kind: OpKind| {
         operations
             .iter()
@@ -161,6 +167,10 @@ fn booking_changes(operations: &[Op]) -> [(&'static str, u64); 5] {
     let lines = done(OpKind::Cancel).filter(|op| !op.request.cancel.is_empty()).count();
     [
         ("exchanges", done(OpKind::Rebook).count() as u64),
+        (
+            "moves by managers",
+            done(OpKind::Rebook).filter(|op| op.request.overruled).count() as u64,
+        ),
         ("cancellations by line", lines as u64),
         ("tickets accepted", scans(AdmissionResult::Accepted)),
         ("tickets scanned twice", scans(AdmissionResult::Duplicate)),

@@ -5,6 +5,7 @@
 //!
 //! In a simulation with commerce they also buy goods, and use vouchers and counters (`vouchers`).
 
+mod rules;
 mod vouchers;
 
 use std::ops::Range;
@@ -20,7 +21,7 @@ use tokio::time::sleep;
 
 use super::{Offer, SharedTickets, random_goods};
 use crate::museums;
-use crate::plan::VisitorPlan;
+use crate::plan::{Plan, VisitorPlan};
 use crate::provider::SimProvider;
 use crate::rng::SeededRng;
 use crate::routers::{PROVIDER, PlannedOrder, Routers};
@@ -52,6 +53,8 @@ pub struct Buyer {
     tickets: SharedTickets,
     /// `None` in a simulation without commerce.
     vouchers: Option<SharedVouchers>,
+    /// See [`Plan::museum_rules`].
+    has_rules: bool,
     /// The latest orders with tickets, and how many legs each has.
     orders: Vec<(OrderId, u16)>,
 }
@@ -66,9 +69,9 @@ impl Buyer {
         offers: Arc<Vec<Offer>>,
         tickets: SharedTickets,
         vouchers: Option<SharedVouchers>,
-        seed: u64,
+        plan: &Plan,
     ) -> Self {
-        let step_rngs = SeededRng::stream(seed, &format!("visitor-{}", visits.visitor));
+        let step_rngs = SeededRng::stream(plan.seed, &format!("visitor-{}", visits.visitor));
         Self {
             rng: step_rngs.clone(),
             step_rngs,
@@ -78,6 +81,7 @@ impl Buyer {
             offers,
             tickets,
             vouchers,
+            has_rules: plan.museum_rules,
             orders: Vec::new(),
         }
     }
@@ -106,6 +110,9 @@ impl Buyer {
     }
 
     async fn step(&mut self) {
+        if self.has_rules && self.rng.per_mille(300) {
+            self.ask_manager().await;
+        }
         if self.rng.per_mille(400) && !self.orders.is_empty() {
             return if self.rng.per_mille(700) {
                 self.cancel().await;
@@ -116,6 +123,9 @@ impl Buyer {
         let Some(planned) = self.plan() else { return };
         let Some(order) = self.place(planned).await else { return };
         self.fill_in_form(order.id).await;
+        if self.has_rules {
+            self.give_names(&order).await;
+        }
         let is_paid_by_cards = self.enter_vouchers(order.id).await;
         match self.rng.below(100) {
             // Leaves. The order expires by itself.

@@ -9,12 +9,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use rotunda_booking::admission::{Admit, Direction, Scan};
+use rotunda_booking::admission::{Admit, Checkpoint, Direction, Scan};
 use rotunda_booking::command::Operation;
 use rotunda_booking::ids::{BookingId, TicketId, VenueNo};
 use rotunda_booking::outcome::BookingView;
 use rotunda_booking::time::Timestamp;
 
+use crate::museums::doors::random_checkpoint;
 use crate::rng::SeededRng;
 
 /// Size of the shared pool. It is small, so that gates meet the same tickets.
@@ -62,6 +63,27 @@ struct OfflineScan {
     scan: Scan,
     /// Staff let the visitor in.
     is_waiver: bool,
+}
+
+/// Moves the scans of a command to gates with products and doors. A scan that is sent again has the same gate.
+pub(super) fn at_doors(operation: Operation) -> Operation {
+    let gate =
+        |admit: &Admit| -> Checkpoint { random_checkpoint(&mut SeededRng::stream(admit.device_seq, &admit.device)) };
+    let (admit, let_in, scanned_at) = match operation {
+        Operation::Admit(admit) if !gate(&admit).is_default() => (admit, false, None),
+        Operation::Waive { admit, scanned_at } if !gate(&admit).is_default() => (admit, true, scanned_at),
+        Operation::MergeScans { scans } => {
+            let scans = scans.iter().map(|scan| (scan.clone(), gate(&scan.admit))).collect();
+            return Operation::MergeScansAt { scans };
+        }
+        other => return other,
+    };
+    Operation::AdmitAt {
+        checkpoint: Box::new(gate(&admit)),
+        admit: Box::new(admit),
+        let_in,
+        scanned_at,
+    }
 }
 
 /// A visitor's gate.

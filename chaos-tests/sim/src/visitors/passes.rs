@@ -6,17 +6,19 @@ use std::time::Duration;
 
 use rotunda_booking::admission::{Admit, Checkpoint, Direction};
 use rotunda_booking::catalogue::PassEntries;
-use rotunda_booking::command::{Actor, Channel, HoldExtras, HoldRequest, Operation, Role};
+use rotunda_booking::command::{Channel, HoldExtras, HoldRequest, Operation, Role};
 use rotunda_booking::goods::GoodRequest;
 use rotunda_booking::ids::{BookingId, TicketId, VenueNo};
 use rotunda_booking::outcome::Outcome;
 use rotunda_booking::passes::{PassAnswer, PassCommand, PassOutcome, PassQuery, PassRecord, PassScan, ScannedPass};
 use rotunda_booking::query::{Answer, Query};
+use rotunda_booking::terms::Overruled;
 use rotunda_booking::time::{DAY, Timestamp};
 use rotunda_history::lines::{Line, Op, OpKind, OpOutcome};
 use rotunda_history::messages::{OpRequest, OpResponse};
 use tokio::time::{Instant, sleep};
 
+use super::changes::overrule;
 use super::{REQUEST_TIMEOUT, Visitor};
 use crate::cluster::START_MS;
 
@@ -31,21 +33,6 @@ impl Visitor {
             (Some((booking, _)), 2) => self.cancel_pass(booking).await,
             (Some((booking, ticket)), _) => self.scan_pass(booking, ticket).await,
         }
-    }
-
-    async fn send(&mut self, venue: VenueNo, operation: Operation) -> Option<Outcome> {
-        let slug = self.offers.iter().find(|offer| offer.venue == venue)?.slug.clone();
-        let mut command = self.command(venue, operation);
-        match command.operation {
-            // Without a key, so that a command that is sent again is applied again.
-            Operation::Pass(_) | Operation::Annul { .. } => (command.key, command.fingerprint) = (None, 0),
-            Operation::Cancel { .. } => {
-                let (name, role, address) = (self.name.clone(), Role::Counter, String::new());
-                command.actor = Some(Box::new(Actor { name, role, address }));
-            }
-            _ => {}
-        }
-        self.submit(command, slug).await
     }
 
     async fn buy_pass(&mut self) -> Option<()> {
@@ -86,16 +73,28 @@ impl Visitor {
 
     async fn cancel_pass(&mut self, booking: BookingId) -> Option<()> {
         let (lines, payment) = (Vec::new(), None);
-        self.send(
-            booking.venue,
-            Operation::Cancel {
-                booking,
-                lines,
-                payment,
-            },
-        )
-        .await
-        .map(drop)
+        let (role, operation) = match self.rng.per_mille(300) {
+            true => (
+                Role::Manager,
+                overrule(
+                    Vec::new(),
+                    Overruled::Cancel {
+                        booking,
+                        lines,
+                        payment,
+                    },
+                ),
+            ),
+            false => (
+                Role::Counter,
+                Operation::Cancel {
+                    booking,
+                    lines,
+                    payment,
+                },
+            ),
+        };
+        self.send_as(Some(role), booking.venue, operation).await.map(drop)
     }
 
     async fn scan_pass(&mut self, booking: BookingId, ticket: TicketId) -> Option<()> {

@@ -1,6 +1,8 @@
 //! Runs of many simulated minutes. They take twenty times as long without optimisation, so only `make simulations` runs
 //! them, with an optimised build.
 
+mod museum_rules;
+
 use rotunda_sim::elastic::plan::Step;
 use serde_json::Value;
 
@@ -59,6 +61,20 @@ fn seeds_with_every_fault_are_sound_and_repeatable() {
         "fees charged",
         "fees of exchanges",
         "fees kept",
+        "fees returned by staff",
+        "refund fees",
+        "change fees",
+        "refund fees of orders",
+        "change fees of orders",
+        "refusals by terms",
+        "full refunds by managers",
+        "moves by managers",
+        "single tickets refunded",
+        "single tickets refunded in orders",
+        "entries at inner doors",
+        "scans at wrong doors",
+        "sales without names refused",
+        "changes of names refused",
         "gift cards sold",
         "gift cards taken back",
         "debits of gift cards",
