@@ -243,6 +243,15 @@ pub(super) struct Selection<'a> {
 }
 
 impl<'a> Selection<'a> {
+    fn empty(transaction: &Transaction<'_>) -> Self {
+        Self {
+            lines: SmallVec::new(),
+            demands: SmallVec::new(),
+            now: transaction.now,
+            rules: transaction.rules,
+        }
+    }
+
     /// Like [`Selection::of`], for a hold. A hold with goods needs no slot line.
     fn of_hold(
         transaction: &mut Transaction<'_>,
@@ -252,12 +261,7 @@ impl<'a> Selection<'a> {
         extras: Option<&HoldExtras>,
     ) -> Result<Self, CommandError> {
         if request.lines.is_empty() && extras.is_some_and(|extras| !extras.goods.is_empty()) {
-            return Ok(Self {
-                lines: SmallVec::new(),
-                demands: SmallVec::new(),
-                now: transaction.now,
-                rules: transaction.rules,
-            });
+            return Ok(Self::empty(transaction));
         }
         Self::of(transaction, catalogue, venue, &request.lines, request.channel)
     }
@@ -271,22 +275,19 @@ impl<'a> Selection<'a> {
         channel: Channel,
     ) -> Result<Self, CommandError> {
         check_size(requests)?;
-        let lines = resolve(catalogue, venue, requests, transaction.rules)?;
-        let demands = find_slots(transaction, &lines)?;
+        // The lists are filled in place: returning them would copy them twice.
+        let mut selection = Self::empty(transaction);
+        let Self { lines, demands, .. } = &mut selection;
+        resolve(catalogue, venue, requests, transaction.rules, lines)?;
+        find_slots(transaction, lines, demands)?;
         if lines.iter().any(|line| !line.is_plain) {
-            party::check_party(&lines, false)?;
+            party::check_party(lines, false)?;
         }
-        check_quantities(&lines)?;
-        check_accompanied(&lines)?;
-        check_claims(&lines)?;
-        check_sale_open(&lines, &demands, channel, transaction.now)?;
-        let (now, rules) = (transaction.now, transaction.rules);
-        Ok(Self {
-            lines,
-            demands,
-            now,
-            rules,
-        })
+        check_quantities(lines)?;
+        check_accompanied(lines)?;
+        check_claims(lines)?;
+        check_sale_open(lines, demands, channel, transaction.now)?;
+        Ok(selection)
     }
 
     /// Like [`Selection::of`], for a manager who moves tickets of `booking`. Visitors need neither company nor a claim,
@@ -300,25 +301,21 @@ impl<'a> Selection<'a> {
         booking: &Booking,
     ) -> Result<Self, CommandError> {
         check_size(requests)?;
-        let (now, rules) = (transaction.now, transaction.rules);
-        let lines = resolve(catalogue, venue, requests, rules)?;
-        let demands = find_slots(transaction, &lines)?;
-        party::check_party(&lines, true)?;
-        check_quantities(&lines)?;
-        for demand in &demands {
+        let mut selection = Self::empty(transaction);
+        let Self { lines, demands, .. } = &mut selection;
+        resolve(catalogue, venue, requests, transaction.rules, lines)?;
+        find_slots(transaction, lines, demands)?;
+        party::check_party(lines, true)?;
+        check_quantities(lines)?;
+        for demand in &*demands {
             let known = booking
                 .remaining_lines()
                 .filter(|(_, line)| super::slot_of(venue, line) == demand.id);
             if demand.places > known.map(|(_, line)| line.places()).sum() {
-                check_sale_open(&lines, std::slice::from_ref(demand), Channel::Counter, now)?;
+                check_sale_open(lines, std::slice::from_ref(demand), Channel::Counter, transaction.now)?;
             }
         }
-        Ok(Self {
-            lines,
-            demands,
-            now,
-            rules,
-        })
+        Ok(selection)
     }
 
     /// Checks that every pool has enough free places for the whole request.

@@ -39,26 +39,17 @@ pub(super) fn resolve<'a>(
     venue: VenueNo,
     requests: &'a [LineRequest],
     rules: Rules,
-) -> Result<SmallVec<[ResolvedLine<'a>; 2]>, Refusal> {
-    let mut problems = Problems::default();
-    for (number, line) in requests.iter().enumerate() {
-        if catalogue.product(&line.slot.product).is_none() {
-            problems.add(number, None, format!("there is no product {}", line.slot.product));
-        }
-    }
-    problems.refuse_if_any(
-        RefusalCode::UnknownProduct,
-        "the venue has no such product; look it up in its products",
-    )?;
-    let mut problems = Problems::default();
-    let mut lines = SmallVec::with_capacity(requests.len());
+    lines: &mut SmallVec<[ResolvedLine<'a>; 2]>,
+) -> Result<(), Refusal> {
+    let [mut products, mut units]: [Problems; 2] = Default::default();
     for (number, request) in requests.iter().enumerate() {
         let Some(position) = catalogue.product(&request.slot.product) else {
+            products.add(number, None, format!("there is no product {}", request.slot.product));
             continue;
         };
         let product = &catalogue.definition.products[position];
         let Some((unit, pax, is_plain)) = find_unit(catalogue, position, request, rules) else {
-            problems.add(number, None, format!("{} has no unit {}", product.slug, request.unit));
+            units.add(number, None, format!("{} has no unit {}", product.slug, request.unit));
             continue;
         };
         lines.push(ResolvedLine {
@@ -76,11 +67,14 @@ pub(super) fn resolve<'a>(
             },
         });
     }
-    problems.refuse_if_any(
+    products.refuse_if_any(
+        RefusalCode::UnknownProduct,
+        "the venue has no such product; look it up in its products",
+    )?;
+    units.refuse_if_any(
         RefusalCode::UnknownUnit,
         "the product has no such unit; look it up in the venue's products",
-    )?;
-    Ok(lines)
+    )
 }
 
 /// Finds the slots, and adds up the places of lines for the same slot.
@@ -88,9 +82,9 @@ pub(super) fn resolve<'a>(
 pub(super) fn find_slots<'a>(
     transaction: &mut Transaction<'_>,
     lines: &[ResolvedLine<'a>],
-) -> Result<SmallVec<[SlotDemand<'a>; 2]>, CommandError> {
+    demands: &mut SmallVec<[SlotDemand<'a>; 2]>,
+) -> Result<(), CommandError> {
     let mut problems = Problems::default();
-    let mut demands: SmallVec<[SlotDemand<'a>; 2]> = SmallVec::new();
     for (number, line) in lines.iter().enumerate() {
         let slot = transaction.slot(line.id)?;
         // The UTC offset is part of a slot's id: the same instant with another offset names no slot.
@@ -115,7 +109,7 @@ pub(super) fn find_slots<'a>(
         RefusalCode::UnknownSlot,
         "there is no such slot; look it up in availability",
     )?;
-    Ok(demands)
+    Ok(())
 }
 
 /// Checks quantities for each line, unit and product, and the number of persons.
