@@ -47,6 +47,8 @@ pub(crate) struct News<'a> {
     pub(crate) goods: Vec<&'a GoodView>,
     /// The goods that were cancelled.
     pub(crate) cancelled_goods: Vec<&'a GoodView>,
+    /// Whether a manager has refunded single tickets. Their lines may remain, with fewer tickets.
+    has_single_tickets: bool,
     /// The refunds to tell about.
     pub(crate) refunds: Vec<(RefundState, i64)>,
     /// What goes back to gift cards, or is paid out at the counter.
@@ -113,7 +115,7 @@ impl<'a> News<'a> {
 
     /// Whether a cancellation took goods and no tickets.
     pub(crate) fn cancels_only_goods(&self) -> bool {
-        self.cancelled.is_empty() && !self.cancelled_goods.is_empty()
+        self.cancelled.is_empty() && !self.has_single_tickets && !self.cancelled_goods.is_empty()
     }
 
     /// With all remaining tickets, so that the newest mail is enough at the entrance.
@@ -125,6 +127,7 @@ impl<'a> News<'a> {
             cancelled: Vec::new(),
             goods: goods::remaining(input.legs),
             cancelled_goods: Vec::new(),
+            has_single_tickets: false,
             refunds: Vec::new(),
             credits: Vec::new(),
         }
@@ -166,6 +169,7 @@ impl<'a> News<'a> {
         news.refunds = refunds(input, |_, refund| refund.purpose == RefundPurpose::Cancellation(index));
         news.credits = credits(input, RefundPurpose::Cancellation(index));
         news.cancelled_goods = goods::cancelled(input.legs, cancellation);
+        news.has_single_tickets = cancellation.has_tickets();
         // After an exchange, the booking does not have the cancelled lines any more.
         if cancellation.exchanges == order.exchanges_of(cancellation.leg)
             && let Some(booking) = input.legs.get(news.leg).and_then(|leg| leg.booking)
@@ -197,6 +201,7 @@ impl<'a> News<'a> {
             cancelled: Vec::new(),
             goods: Vec::new(),
             cancelled_goods: Vec::new(),
+            has_single_tickets: false,
             credits: Vec::new(),
             refunds: refunds(input, |other, _| other == usize::from(index)),
         };
@@ -257,7 +262,7 @@ fn cancelled_lines(
         (other.leg, other.exchanges, other.state) == (this.leg, this.exchanges, CancellationState::Done)
     };
     let owners = visits::lines_of_tickets(booking);
-    // A refund of single tickets has split their lines, so a line has only such tickets or none.
+    // The booking still lists refunded tickets only if they made up a whole line.
     let lines_of = |cancellation: &Cancellation| -> Vec<u16> {
         let refunded = cancellation.overruled.as_deref().unwrap_or_default();
         let tickets = booking
@@ -280,7 +285,7 @@ fn cancelled_lines(
         .collect();
     let is_last = !order.cancellations[index + 1..].iter().any(|other| is_related(&other));
     move |booking, number, line| {
-        if !own.is_empty() {
+        if !own.is_empty() || this.has_tickets() {
             own.contains(&number) && visits::is_cancelled(booking, line)
         } else if is_last && booking.status == BookingStatus::Cancelled {
             // The cancellation that ends a booking does not mark its lines.
