@@ -295,7 +295,8 @@ pub(crate) struct BundleUnit {
     pub(crate) id: String,
     pub(crate) price: Money,
     pub(crate) legs: Vec<String>,
-    pub(crate) channels: Vec<String>,
+    /// `None` for all.
+    pub(crate) channels: Option<Vec<String>>,
 }
 
 /// The state of a day or a slot.

@@ -70,9 +70,10 @@ pub(crate) struct BundleUnit<'a> {
     /// The unit's id at each of the bundle's `venues`, in their order.
     #[schema(example = json!(["adult", "adult"]))]
     legs: &'a [String],
-    /// The channels that sell it at all of the bundle's `venues`.
+    /// The channels that sell it at all of the bundle's `venues`; missing if every channel does.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = json!(["web", "counter"]))]
-    channels: Vec<&'static str>,
+    channels: Option<Vec<&'static str>>,
 }
 
 impl<'a> Bundle<'a> {
@@ -90,7 +91,7 @@ impl<'a> Bundle<'a> {
             id: &unit.slug,
             price: Money::new(unit.price, &bundle.currency),
             legs: &unit.units,
-            channels: channels.iter().map(|channel| channel.as_str()).collect(),
+            channels: (channels != Channel::ALL).then(|| channels.iter().map(|channel| channel.as_str()).collect()),
         });
         Self {
             id: &bundle.slug,

@@ -113,10 +113,11 @@ pub(super) fn pass(visit: &Visit<'_>, bundle: &Bundle, venues: &[&Venue]) -> Opt
         .collect::<Option<_>>()?;
     let mut seen = BTreeSet::new();
     venues.retain(|venue| seen.insert(venue.id.clone()));
-    let unit = bundle
-        .units
-        .iter()
-        .find(|unit| unit.channels.iter().any(|channel| channel == WEB))?;
+    let unit = bundle.units.iter().find(|unit| {
+        unit.channels
+            .as_ref()
+            .is_none_or(|named| named.iter().any(|channel| channel == WEB))
+    })?;
     let price = language.price(unit.price.amount, venues.first()?.currency());
     Some(html! {
         li {
