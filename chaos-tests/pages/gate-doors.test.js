@@ -260,3 +260,15 @@ test('a gate whose door was removed asks for another', async (t) => {
   await choose(gate, 'Main entrance');
   assert.equal(await gate.enter(ticket.qr), LET_IN);
 });
+
+test('a gate names no future time if entry closes earlier than the code says', async (t) => {
+  const importWith = (rules) =>
+    api.importCatalogue(
+      catalogueOf(museum('changing', { products: [day, { ...tour, early_entry_minutes: 1440, ...rules }] })),
+    );
+  await importWith({});
+  const [ticket] = (await book('changing', { adult: 1 }, { product: 'tour' })).tickets;
+  await importWith({ entry_closes_minutes_before: 1400 });
+  const gate = await openGate(t, 'changing');
+  assert.match(await gate.scan(ticket.qr), /^ask: Late\D*$/);
+});

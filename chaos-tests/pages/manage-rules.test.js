@@ -268,12 +268,14 @@ test('a manager corrects a name, lists the visitors, refunds a scanned ticket, a
   assert.equal(await page.getByRole('checkbox').count(), 3);
   await page.getByRole('checkbox', { name: HOSTILE }).check();
   await page.getByRole('checkbox', { name: 'Family' }).check();
-  await manager.button('Refund €44.00').click();
+  await manager.button('Refund €44.00 plus any fees').click();
   await manager.untilFocused(manager.field('Reason'));
   await fill(page, { Reason: 'The lift was broken' });
   await checkLooks(manager, 'refund');
-  await manager.button('Refund €44.00').click();
+  await manager.button('Refund €44.00 plus any fees').click();
   await manager.see('€46.00 goes back. Pay the money back at the card terminal.');
+  await manager.seeRow('Sum', '15.00');
+  assert.equal(await page.getByRole('row', { name: 'Booking fee' }).count(), 1);
   const left = (await api.get(`/v1/bookings/${id}`)).tickets.filter(({ status }) => status !== 'void');
   assert.deepEqual(
     left.map(({ id }) => id),
@@ -311,6 +313,7 @@ test('a manager moves one ticket of an order, and refunds the order against its 
   await fill(page, { Reason: 'The strike goes on' });
   await manager.button('Refund €28.00').click();
   await manager.see('€28.00 goes back.');
+  await manager.seeRow('Sum', /\D0\.00/);
   assert.equal((await api.get(`/v1/orders/${order.id}`)).status, 'cancelled');
 });
 

@@ -83,7 +83,7 @@ test('a family and a resident see their total with fees, and find the fees in bi
   await ana.proceed();
   await ana.untilHeld();
   const rows = await ana.page.locator('.bill tbody tr').allTextContents();
-  assert.deepEqual(rows, ['1 family, 4 people€25.00', '1 × Resident€4.50', '2 × Booking fee€4.00', 'Service€1.00']);
+  assert.deepEqual(rows, ['1 family (4 people)€25.00', '1 × Resident€4.50', '2 × Booking fee€4.00', 'Service€1.00']);
   await payAs(ana, 'family@example.org');
   const captions = await ana.page.locator('.ticket .about').allInnerTexts();
   assert.deepEqual(captions, Array(5).fill('General admission\nGrounds: all day\nHalls: 11:00'));

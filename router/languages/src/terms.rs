@@ -46,6 +46,17 @@ pub struct ProductRules {
     pub change: Option<Rule>,
 }
 
+impl ProductRules {
+    /// Leaves out the steps whose deadline has passed, for a slot that begins in `seconds_ahead`.
+    pub fn drop_passed_steps(&mut self, seconds_ahead: i64) {
+        for rule in [&mut self.refund, &mut self.change] {
+            if let Some(Rule::Steps(steps)) = rule {
+                steps.retain(|step| i64::from(step.until_hours_before) * 3600 < seconds_ahead);
+            }
+        }
+    }
+}
+
 impl Language {
     /// The sentences that state a product's terms; none if it has no terms. A missing rule means: free until the slot
     /// begins.

@@ -40,10 +40,11 @@ impl Language {
         }
     }
 
-    /// `2 families, 8 people`, from the text of [`Self::unit_counter`]. `pax` is missing unless the buyer has chosen it.
+    /// `2 families (8 people)`, from the text of [`Self::unit_counter`]. `pax` is missing unless the buyer has chosen it.
     pub fn with_people(&self, tickets: String, quantity: u32, pax: Option<u32>) -> String {
-        let people = pax.map(|pax| t!(self, "people-count", count = pax.saturating_mul(quantity)).into_owned());
-        self.list(std::iter::once(tickets).chain(people))
+        let Some(pax) = pax else { return tickets };
+        let people = t!(self, "people-count", count = pax.saturating_mul(quantity)).into_owned();
+        t!(self, "with-people", tickets = tickets, people = people).into_owned()
     }
 
     /// A function that writes numbers of a unit: `2 adults`, or `2 × Night owl` with a name of the catalogue.

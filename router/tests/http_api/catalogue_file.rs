@@ -189,3 +189,25 @@ async fn questions_with_one_id_agree_in_kind_and_per() {
         assert_eq!(answer.json()["errors"][0]["pointer"].as_str(), pointer);
     }
 }
+
+#[tokio::test]
+async fn rules_that_never_apply_get_a_note() {
+    for (right, wrong, note) in [
+        ("min_quantity: 10", "min_quantity: 41", "`min_quantity` above"),
+        ("max_pax: 5 }] }", "max_pax: 51 }] }", "unit `family` of `tour`"),
+        ("release: [", "min_notice_hours: 48, release: [", "batch 2 of `show`"),
+        (
+            "days: 3,",
+            "days: 3, products: [day, genral],",
+            ": `genral` of `three-days`.",
+        ),
+        ("days: 365,", "days: 365, products: [tour, day],", ": `day` of `year`."),
+    ] {
+        for (text, is_noted) in [(right, false), (wrong, true)] {
+            let (_, imported) = import(include_str!("pages/rules.yaml").replace(right, text)).await;
+            assert_eq!(imported.status, 200, "{:?}", imported.body);
+            let notes = imported.json()["notes"].to_string();
+            assert_eq!(notes.contains(note), is_noted, "{text}: {notes}");
+        }
+    }
+}

@@ -32,6 +32,7 @@ mail-cancelled = تم إلغاء تذاكر لزيارة { $museum }، ولم ت
 mail-cancelled-by-museum = نعتذر، فقد اضطرت إدارة { $museum } إلى إلغاء زيارتك. لم تعد رموز التذاكر الملغاة تعمل.
 mail-for-cancellation = هذا المبلغ عن تذاكر ملغاة.
 mail-for-change = هذا المبلغ هو فرق السعر بعد التعديل.
+mail-part-of-refund = هذا جزء من استرداد إجماليه { $amount }.
 mail-for-unused-payment = هذا المبلغ عن دفعة لم يُشترَ بها شيء، مثل دفعة مكررة أو دفعة لتعديل لم يتم.
 mail-for-failed-order = نعتذر، تعذّر إتمام طلبك، ولذلك لم تصدر له تذاكر.
 mail-reminder = اقترب موعد زيارتك. إليك تذاكرك مرة أخرى.

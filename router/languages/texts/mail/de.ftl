@@ -32,6 +32,7 @@ mail-cancelled = Tickets für { $museum } wurden storniert. Die zugehörigen Cod
 mail-cancelled-by-museum = Es tut uns leid: { $museum } musste Ihren Besuch absagen. Die Codes der stornierten Tickets sind ungültig.
 mail-for-cancellation = Die Erstattung betrifft stornierte Tickets.
 mail-for-change = Die Erstattung ist der Preisunterschied nach Ihrer Änderung.
+mail-part-of-refund = Das ist ein Teil der Erstattung von insgesamt { $amount }.
 mail-for-unused-payment = Die Erstattung betrifft eine Zahlung, mit der nichts gekauft wurde, etwa eine doppelte Zahlung oder eine für eine nicht erfolgte Änderung.
 mail-for-failed-order = Es tut uns leid: Ihre Bestellung konnte nicht abgeschlossen werden, daher gibt es keine Tickets.
 mail-reminder = Ihr Besuch steht bevor. Hier sind noch einmal Ihre Tickets.

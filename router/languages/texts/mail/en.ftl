@@ -32,6 +32,7 @@ mail-cancelled = Tickets for { $museum } were cancelled. Their codes no longer w
 mail-cancelled-by-museum = We are sorry: { $museum } had to cancel your visit. The codes of the cancelled tickets no longer work.
 mail-for-cancellation = The refund is for cancelled tickets.
 mail-for-change = The refund is the difference in price after your change.
+mail-part-of-refund = This is part of a refund of { $amount } in total.
 mail-for-unused-payment = The refund is for a payment that bought nothing, such as a second payment or one for a change that was not made.
 mail-for-failed-order = We are sorry: your order could not be completed, so it has no tickets.
 mail-reminder = Your visit is coming up. Here are your tickets again.

@@ -32,6 +32,7 @@ mail-cancelled = Se han cancelado entradas para { $museum }. Sus códigos ya no 
 mail-cancelled-by-museum = Lo sentimos: { $museum } ha tenido que cancelar su visita. Los códigos de las entradas canceladas ya no funcionan.
 mail-for-cancellation = El reembolso corresponde a entradas canceladas.
 mail-for-change = El reembolso es la diferencia de precio tras su cambio.
+mail-part-of-refund = Es parte de un reembolso de { $amount } en total.
 mail-for-unused-payment = El reembolso corresponde a un pago con el que no se compró nada, como un pago duplicado o el de un cambio que no se realizó.
 mail-for-failed-order = Lo sentimos: su pedido no se ha podido completar, por lo que no tiene entradas.
 mail-reminder = Se acerca su visita. Aquí tiene de nuevo sus entradas.

@@ -32,6 +32,7 @@ mail-cancelled = Des billets pour { $museum } ont été annulés. Leurs codes ne
 mail-cancelled-by-museum = Nous sommes désolés : { $museum } a dû annuler votre visite. Les codes des billets annulés ne fonctionnent plus.
 mail-for-cancellation = Ce remboursement concerne des billets annulés.
 mail-for-change = Ce remboursement correspond à la différence de prix après votre modification.
+mail-part-of-refund = Ce montant fait partie d’un remboursement total de { $amount }.
 mail-for-unused-payment = Ce remboursement concerne un paiement resté sans objet, par exemple un double paiement ou celui d’une modification non effectuée.
 mail-for-failed-order = Nous sommes désolés : votre commande n’a pas abouti, aucun billet n’a donc été émis.
 mail-reminder = Votre visite approche. Voici de nouveau vos billets.

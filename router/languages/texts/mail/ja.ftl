@@ -32,6 +32,7 @@ mail-cancelled = { $museum }のチケットをキャンセルしました。そ�
 mail-cancelled-by-museum = 申し訳ございません。{ $museum }の都合により、ご予約をキャンセルいたしました。キャンセルされたチケットのコードはご利用いただけません。
 mail-for-cancellation = キャンセルされたチケットの返金です。
 mail-for-change = ご予約の変更による差額の返金です。
+mail-part-of-refund = これは返金総額{ $amount }の一部です。
 mail-for-unused-payment = 重複したお支払いや、行われなかった変更のお支払いなど、ご購入に使われなかった代金の返金です。
 mail-for-failed-order = 申し訳ございません。ご注文を完了できなかったため、チケットは発行されていません。
 mail-reminder = ご来館日が近づきましたので、チケットを改めてお送りします。

@@ -32,6 +32,7 @@ mail-cancelled = Foram cancelados bilhetes para { $museum }. Os respetivos códi
 mail-cancelled-by-museum = Lamentamos: { $museum } teve de cancelar a sua visita. Os códigos dos bilhetes cancelados já não funcionam.
 mail-for-cancellation = O reembolso diz respeito a bilhetes cancelados.
 mail-for-change = O reembolso é a diferença de preço após a sua alteração.
+mail-part-of-refund = Este valor faz parte de um reembolso total de { $amount }.
 mail-for-unused-payment = O reembolso diz respeito a um pagamento com o qual nada foi comprado, como um pagamento repetido ou o de uma alteração que não foi feita.
 mail-for-failed-order = Lamentamos: não foi possível concluir a sua compra, pelo que não foram emitidos bilhetes.
 mail-reminder = A sua visita está a chegar. Aqui estão novamente os seus bilhetes.

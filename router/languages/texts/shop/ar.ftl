@@ -199,11 +199,11 @@ fee-per-order = { $fee }: { $amount } لكل طلب، ضمن المجموع.
 plus-fees = تُضاف رسوم قدرها { $amount }
 group-price =
     { $count ->
-        [one] سعر المجموعات ابتداءً من تذكرة واحدة
-        [two] سعر المجموعات ابتداءً من تذكرتين
-        [few] سعر المجموعات ابتداءً من { $count } تذاكر
-        [many] سعر المجموعات ابتداءً من { $count } تذكرة
-       *[other] سعر المجموعات ابتداءً من { $count } تذكرة
+        [one] سعر آخر ابتداءً من تذكرة واحدة
+        [two] سعر آخر ابتداءً من تذكرتين
+        [few] سعر آخر ابتداءً من { $count } تذاكر
+        [many] سعر آخر ابتداءً من { $count } تذكرة
+       *[other] سعر آخر ابتداءً من { $count } تذكرة
     }
 prices-of-party = يعرض كل وقت سعر جميع تذاكرك.
 persons-range = عدد الأشخاص من { $min } إلى { $max }
@@ -385,6 +385,7 @@ count-companion =
        *[other] { $count } مرافق
     }
 named-count = { $count } × { $name }
+with-people = { $tickets } ({ $people })
 
 ## Mistakes and refusals
 
@@ -602,6 +603,7 @@ before = الحالي
 after = الجديد
 new-codes = تحصل التذاكر المعدّلة على رموز جديدة، وتتوقف الرموز القديمة عن العمل.
 change-free = عدّل مجانًا
+change-no-refund = تعديل دون استرداد
 change-and-pay = عدّل وادفع { $amount }
 change-with-refund = عدّل واسترد { $amount }
 change-nothing = لديك هذه التذاكر بالفعل. اختر وقتًا آخر أو غيّر الزوار.

@@ -142,7 +142,7 @@ fees-included = Inklusive { $amount } Gebühren.
 fee-per-ticket = { $fee }: { $amount } pro Ticket, in den Preisen enthalten.
 fee-per-order = { $fee }: { $amount } pro Bestellung, in der Summe enthalten.
 plus-fees = zuzüglich { $amount } Gebühren
-group-price = Gruppenpreis ab { $count } Tickets
+group-price = anderer Preis ab { $count } Tickets
 prices-of-party = Jede Uhrzeit zeigt den Preis für alle Ihre Tickets.
 persons-range = Für { $min } bis { $max } Personen
 people-count =
@@ -267,6 +267,7 @@ count-companion =
        *[other] { $count } Begleitpersonen
     }
 named-count = { $count } × { $name }
+with-people = { $tickets } ({ $people })
 
 ## Mistakes and refusals
 
@@ -452,6 +453,7 @@ before = Bisher
 after = Neu
 new-codes = Geänderte Tickets erhalten neue Codes, die alten werden ungültig.
 change-free = Kostenlos ändern
+change-no-refund = Ohne Erstattung ändern
 change-and-pay = Ändern und { $amount } bezahlen
 change-with-refund = Ändern und { $amount } zurückerhalten
 change-nothing = Diese Tickets haben Sie bereits. Wählen Sie eine andere Uhrzeit oder andere Personen.

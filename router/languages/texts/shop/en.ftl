@@ -140,7 +140,7 @@ fees-included = Includes { $amount } in fees.
 fee-per-ticket = { $fee }: { $amount } per ticket, included in the prices.
 fee-per-order = { $fee }: { $amount } per order, included in the total.
 plus-fees = plus { $amount } in fees
-group-price = group price from { $count } tickets
+group-price = a different price for { $count } or more tickets
 prices-of-party = Each time shows the price for all your tickets.
 persons-range = For { $min } to { $max } people
 people-count =
@@ -261,6 +261,7 @@ count-companion =
        *[other] { $count } companions
     }
 named-count = { $count } × { $name }
+with-people = { $tickets } ({ $people })
 
 ## Mistakes and refusals
 
@@ -446,6 +447,7 @@ before = Now
 after = New
 new-codes = Changed tickets get new codes, and the old ones stop working.
 change-free = Change at no cost
+change-no-refund = Change without a refund
 change-and-pay = Change and pay { $amount }
 change-with-refund = Change and get { $amount } back
 change-nothing = You already have these tickets. Choose another time or other people.

@@ -146,7 +146,7 @@ fees-included = Incluye { $amount } de gastos.
 fee-per-ticket = { $fee }: { $amount } por entrada, importe incluido en los precios.
 fee-per-order = { $fee }: { $amount } por pedido, importe incluido en el total.
 plus-fees = más { $amount } de gastos
-group-price = precio de grupo a partir de { $count } entradas
+group-price = otro precio a partir de { $count } entradas
 prices-of-party = Cada hora muestra el precio de todas sus entradas.
 persons-range = Para entre { $min } y { $max } personas
 people-count =
@@ -275,6 +275,7 @@ count-companion =
        *[other] { $count } acompañantes
     }
 named-count = { $count } × { $name }
+with-people = { $tickets } ({ $people })
 
 ## Mistakes and refusals
 
@@ -460,6 +461,7 @@ before = Ahora
 after = Nuevo
 new-codes = Las entradas cambiadas reciben códigos nuevos y los anteriores dejan de funcionar.
 change-free = Cambiar sin coste
+change-no-refund = Cambiar sin reembolso
 change-and-pay = Cambiar y pagar { $amount }
 change-with-refund = Cambiar y recuperar { $amount }
 change-nothing = Ya tiene estas entradas. Elija otra hora u otras personas.

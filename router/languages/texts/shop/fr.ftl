@@ -142,7 +142,7 @@ fees-included = Dont { $amount } de frais.
 fee-per-ticket = { $fee } : { $amount } par billet, inclus dans les prix.
 fee-per-order = { $fee } : { $amount } par commande, inclus dans le total.
 plus-fees = plus { $amount } de frais
-group-price = tarif de groupe dès { $count } billets
+group-price = autre tarif dès { $count } billets
 prices-of-party = Chaque horaire indique le prix de tous vos billets.
 persons-range = Pour { $min } à { $max } personnes
 people-count =
@@ -267,6 +267,7 @@ count-companion =
        *[other] { $count } accompagnateurs
     }
 named-count = { $count } × { $name }
+with-people = { $tickets } ({ $people })
 
 ## Mistakes and refusals
 
@@ -452,6 +453,7 @@ before = Actuellement
 after = Nouveau
 new-codes = Les billets modifiés reçoivent de nouveaux codes, et les anciens ne fonctionnent plus.
 change-free = Modifier sans frais
+change-no-refund = Modifier sans remboursement
 change-and-pay = Modifier et payer { $amount }
 change-with-refund = Modifier et récupérer { $amount }
 change-nothing = Vous avez déjà ces billets. Choisissez un autre horaire ou d’autres personnes.

@@ -118,7 +118,7 @@ fees-included = 手数料{ $amount }を含みます。
 fee-per-ticket = { $fee }：1枚につき{ $amount }（表示価格に含まれます）。
 fee-per-order = { $fee }：1回のご注文につき{ $amount }（合計に含まれます）。
 plus-fees = 別途手数料{ $amount }
-group-price = { $count }枚以上は団体料金
+group-price = { $count }枚以上は別の料金を適用
 prices-of-party = 各時間にチケットの合計金額を表示しています。
 persons-range = { $min }〜{ $max }名用
 people-count = { $count }名
@@ -199,6 +199,7 @@ count-military = 軍関係者{ $count }名
 count-member = 会員{ $count }名
 count-companion = 付き添い{ $count }名
 named-count = { $count } × { $name }
+with-people = { $tickets }（{ $people }）
 
 ## Mistakes and refusals
 
@@ -360,6 +361,7 @@ before = 変更前
 after = 変更後
 new-codes = 変更したチケットには新しいコードが発行され、以前のコードは使えなくなります。
 change-free = 無料で変更する
+change-no-refund = 返金なしで変更
 change-and-pay = 変更して{ $amount }を支払う
 change-with-refund = 変更して{ $amount }の返金を受ける
 change-nothing = 現在のチケットと同じ内容です。時間または人数を変更してください。

@@ -146,7 +146,7 @@ fees-included = Inclui { $amount } de taxas.
 fee-per-ticket = { $fee }: { $amount } por bilhete, valor incluído nos preços.
 fee-per-order = { $fee }: { $amount } por pedido, valor incluído no total.
 plus-fees = mais { $amount } de taxas
-group-price = preço de grupo a partir de { $count } bilhetes
+group-price = outro preço a partir de { $count } bilhetes
 prices-of-party = Cada horário mostra o preço de todos os seus bilhetes.
 persons-range = Para { $min } a { $max } pessoas
 people-count =
@@ -275,6 +275,7 @@ count-companion =
        *[other] { $count } acompanhantes
     }
 named-count = { $count } × { $name }
+with-people = { $tickets } ({ $people })
 
 ## Mistakes and refusals
 
@@ -460,6 +461,7 @@ before = Atual
 after = Novo
 new-codes = Os bilhetes alterados recebem novos códigos e os antigos deixam de funcionar.
 change-free = Alterar sem custos
+change-no-refund = Alterar sem reembolso
 change-and-pay = Alterar e pagar { $amount }
 change-with-refund = Alterar e receber { $amount } de volta
 change-nothing = Já tem estes bilhetes. Escolha outro horário ou outras pessoas.

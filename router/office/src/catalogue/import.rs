@@ -136,7 +136,7 @@ pub(crate) async fn import(call: Call, bytes: Bytes) -> Result<Response, Problem
         .iter()
         .try_for_each(|venue| check::version(&call, venue))?;
     let clashes = across_venues::check_import(&call, &map, &mut network).await?;
-    let warnings: Vec<String> = network.venues.iter().flat_map(warnings::of).collect();
+    let warnings = warnings::of_file(&network.venues);
     let mut imported = Vec::with_capacity(network.venues.len());
     let mut refused = Vec::new();
     for (n, definition) in network.venues.into_iter().enumerate() {

@@ -1,5 +1,7 @@
-//! Finds what is valid in a venue's catalogue, but fails later: at the payment, in an invoice, or in an export. Imports
-//! and edits return these as notes. A refusal would stop catalogues that earlier releases have accepted.
+//! Finds what is valid in a venue's catalogue, but never applies or fails later: at the payment, in an invoice, or in an
+//! export. Imports and edits return these as notes. A refusal would stop catalogues that earlier releases have accepted.
+
+use std::collections::BTreeSet;
 
 use rotunda_booking::catalogue::{Texts, VenueDefinition};
 use rotunda_booking::money::Payable;
@@ -8,6 +10,35 @@ use rotunda_languages::Language;
 
 use super::import::listed;
 use crate::invoices::journal::datev;
+
+/// The notes on each venue of a file, and on the products of its passes.
+pub(super) fn of_file(venues: &[VenueDefinition]) -> Vec<String> {
+    let notes = |venue| of(venue).into_iter().chain(unknown_products_of_passes(venue, venues));
+    venues.iter().flat_map(notes).collect()
+}
+
+fn unknown_products_of_passes(issuer: &VenueDefinition, venues: &[VenueDefinition]) -> Option<String> {
+    let mut found = Vec::new();
+    for good in &issuer.goods {
+        let Some(pass) = good.pass.as_ref().filter(|pass| !pass.products.is_empty()) else {
+            continue;
+        };
+        let admitting = venues.iter().filter(|venue| pass.venues.contains(&venue.slug));
+        let known: BTreeSet<_> = admitting
+            .flat_map(|venue| &venue.products)
+            .map(|product| &product.slug)
+            .collect();
+        let unknown = pass.products.iter().filter(|id| !known.contains(id));
+        found.extend(unknown.map(|id| format!("`{id}` of `{}`", good.slug)));
+    }
+    (!found.is_empty()).then(|| {
+        format!(
+            "{}: Passes name products that none of their venues in this file has: {}. Check the ids.",
+            issuer.slug,
+            listed(&found)
+        )
+    })
+}
 
 /// At most one note of each kind.
 pub(super) fn of(venue: &VenueDefinition) -> Vec<String> {
@@ -28,12 +59,47 @@ pub(super) fn of(venue: &VenueDefinition) -> Vec<String> {
             venue.seller.iter().flat_map(datev::wrong_settings).collect(),
             "Correct them before you export the journal",
         ),
+        (
+            "These rules never apply",
+            unreachable_rules(venue),
+            "Change or remove them",
+        ),
     ];
     let found = kinds.into_iter().filter(|(_, places, _)| !places.is_empty());
     let note = |(problem, places, remedy): (&str, Vec<String>, &str)| {
         format!("{}: {problem}: {}. {remedy}.", venue.slug, listed(&places))
     };
     found.map(note).collect()
+}
+
+fn unreachable_rules(venue: &VenueDefinition) -> Vec<String> {
+    let mut found = Vec::new();
+    for product in &venue.products {
+        let id = &product.slug;
+        let mut sizes = product.pricing.rules.iter().filter_map(|rule| rule.min_quantity);
+        if sizes.any(|size| size > product.max_units_per_booking) {
+            found.push(format!(
+                "a price of `{id}` (`min_quantity` above `max_units_per_booking`)"
+            ));
+        }
+        for unit in &product.units {
+            if unit.rules.max_pax.is_some_and(|max| max > product.capacity) {
+                found.push(format!(
+                    "`max_pax` of unit `{}` of `{id}` (above the capacity)",
+                    unit.slug
+                ));
+            }
+        }
+        for (number, batch) in (1_u32..).zip(&product.offer.release) {
+            // Even a slot at the end of the batch's last day is too near.
+            if batch.day.days_on_sale() * 24 * 60 <= u32::from(batch.at_minute) + product.offer.min_notice_hours * 60 {
+                found.push(format!(
+                    "batch {number} of `{id}` (`min_notice_hours` ends the sale before it)"
+                ));
+            }
+        }
+    }
+    found
 }
 
 /// Every venue can take orders that are paid online, also one with `payment: optional`.

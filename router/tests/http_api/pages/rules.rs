@@ -155,7 +155,7 @@ async fn first_prices_include_fees_and_terms_come_before_the_hold() {
         .await
         .has("Admission €13 Includes €3 in fees.");
     let form = open(&router, "/shop/en/palace/general/2026-12-01").await;
-    form.has("Adult €12, group price from 10 tickets")
+    form.has("Adult €12, a different price for 10 or more tickets")
         .has("11:00 €13")
         .lacks("Call");
     let review = hold(&router, &format!("{GENERAL}&n.adult=1"), 1).await;
@@ -177,7 +177,7 @@ async fn bill_before_the_hold_is_that_of_the_order() {
         ),
         (
             "n.family=2&p.family=4",
-            "2 families, 8 people €50.00 2 × Booking fee €4.00",
+            "2 families (8 people) €50.00 2 × Booking fee €4.00",
             55,
         ),
         ("n.local=2", "2 × Resident €15.00 2 × Booking fee €4.00", 20),
@@ -260,10 +260,10 @@ async fn tickets_name_their_doors_and_a_change_keeps_the_choices() {
     tickets.has("cannot be cancelled").lacks("Fees are not refunded");
     let change = format!("{order}/change?step=check&{GENERAL}&n.family=1&n.local=1");
     let more = open(&router, &format!("{change}&n.adult=1")).await;
-    more.has("1 adult, 1 family, 4 people").has("Change and pay €12.00");
+    more.has("1 adult, 1 family (4 people)").has("Change and pay €12.00");
     let larger = open(&router, &format!("{change}&p.family=5")).await;
     larger
-        .has("1 family, 5 people")
+        .has("1 family (5 people)")
         .has("Change at no cost")
         .lacks("name=\"keep\"");
 }
@@ -321,7 +321,7 @@ async fn bundle_offers_only_days_that_fit() {
     let order = submit(&router, "/shop/en/hold", again.split_once('?').unwrap().1, 4).await;
     open(&router, &order)
         .await
-        .has("1 family, 4 people, Tour")
+        .has("1 family (4 people), Tour")
         .has("Total €50.00");
     pay(&router, &order)
         .await
@@ -454,7 +454,26 @@ async fn private_slot_and_closing_gates_are_stated() {
         .has("Your group has this time to itself.")
         .has(CLOSES);
     let order = buy(&router, &format!("{}&n.adult=1", GENERAL.replace("general", "tour"))).await;
-    open(&router, &order).await.has(CLOSES);
+    open(&router, &order).await.has(CLOSES).has("at 10:50 on");
+}
+
+#[tokio::test]
+async fn hold_leaves_out_deadlines_that_have_passed() {
+    let terms = "refund: [{ until_hours_before: 480 }]
+        change: [{ until_hours_before: 480 }, { until_hours_before: 2, fee: 100 }]";
+    let router = palace_with(&[("refund: never", terms)]).await;
+    let held = hold(&router, &format!("{GENERAL}&n.adult=1&max_total=1300"), 1).await;
+    held.has("Tickets cannot be cancelled or refunded. Changes until 2 hours")
+        .lacks("20 days");
+}
+
+#[tokio::test]
+async fn change_that_forfeits_the_difference_is_not_called_free() {
+    let router = palace().await;
+    let order = buy(&router, &format!("{GENERAL}&n.adult=1")).await;
+    let check = format!("{order}/change?step=check&{GENERAL}&n.adult=0&n.local=1&a.local=2");
+    let page = open(&router, &check).await;
+    page.has("charge €8.00").has("Change without a refund");
 }
 
 #[tokio::test]

@@ -70,6 +70,7 @@ pub(super) fn describe(
         sentences.extend((pass.pax > 1).then(|| t!(language, "pass-persons", count = pass.pax)));
         sentences.extend(pass.id_required.then(|| t!(language, "pass-proof")));
     }
+    let people = passes.len() * known.map_or(1, |pass| pass.pax as usize);
     let name = writer.good(venue, good);
     let codes = passes.iter().map(|&(_, pass, payload)| Code {
         id: pass.id,
@@ -84,7 +85,7 @@ pub(super) fn describe(
         product_id: good.good.clone(),
         when: language.pass_days(&validity),
         doors: Vec::new(),
-        people: t!(language, "people-count", count = passes.len()).into_owned(),
+        people: t!(language, "people-count", count = people).into_owned(),
         directions: sentences.join(" "),
         colour: theme(venue).0.to_string(),
         tickets: tickets(language, codes, earlier, message_id),

@@ -93,6 +93,15 @@ pub(super) fn paragraphs(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>
         Occasion::Changed(paid @ 1..) => {
             paragraphs.push(t!(language, "mail-change-paid", amount = writer.money(paid)).into_owned());
         }
+        // Each payment has its own refund, and each refund its own mail.
+        Occasion::Refunded(purpose) | Occasion::RefundFailed(purpose) => {
+            let refunds = &input.order.order.state.refunds;
+            let parts = refunds.iter().filter(|refund| refund.purpose == purpose);
+            if parts.clone().count() > 1 {
+                let amount = writer.money(parts.map(|refund| refund.amount).sum());
+                paragraphs.push(t!(language, "mail-part-of-refund", amount = amount).into_owned());
+            }
+        }
         _ => {}
     }
     for (state, amount) in &news.refunds {
@@ -151,10 +160,14 @@ fn about_goods(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>) -> Vec<S
 
 /// When and where to come.
 pub(super) fn directions(writer: &Writer<'_>, visit: &Visit<'_>) -> String {
-    let (language, start) = (writer.language, local_start(visit.slot));
+    let closes = visit
+        .product
+        .and_then(|product| product.schedule.entry_closes_minutes_before);
+    let early = jiff::SignedDuration::from_mins(closes.map_or(0, i64::from));
+    let (language, arrival) = (writer.language, local_start(visit.slot).saturating_sub(early));
     let place = [Some(writer.museum(visit.venue).to_owned()), writer.address(visit.venue)];
     let place = language.list(place.iter().flatten().map(|text| language.isolate(text)));
-    let day = language.day(start.date());
+    let day = language.day(arrival.date());
     match visit.is_day_pass() {
         true => t!(language, "come-on-day", place = place, day = day),
         false => t!(
@@ -162,7 +175,7 @@ pub(super) fn directions(writer: &Writer<'_>, visit: &Visit<'_>) -> String {
             "come-at-time",
             place = place,
             day = day,
-            time = language.time(start.time())
+            time = language.time(arrival.time())
         ),
     }
     .into_owned()

@@ -1,5 +1,5 @@
-//! What a mail says about cancelling and changing. A mail is read days later, so it states all steps of the terms, and
-//! leaves the present amount to the order's page.
+//! What a mail says about cancelling and changing. A mail is read days later, so it states all steps of the terms that
+//! are still ahead, and leaves the present amount to the order's page.
 
 use rotunda_booking::catalogue::{GoodKind, TermStep};
 use rotunda_booking::outcome::TicketStatus;
@@ -17,7 +17,12 @@ pub(super) fn stated(input: &Input<'_>, news: &News<'_>, writer: &Writer<'_>) ->
         return String::new();
     }
     let (language, visits) = (writer.language, visits::remaining(input.legs));
-    let products: Vec<_> = visits.iter().map(|visit| rules(input, visit, writer)).collect();
+    let mut products: Vec<_> = visits.iter().map(|visit| rules(input, visit, writer)).collect();
+    if let Some(last) = visits.iter().map(|visit| visit.slot.start).max() {
+        for product in &mut products {
+            product.drop_passed_steps((last.0 - input.now.0) / 1000);
+        }
+    }
     let mut parts = language.terms_of_order(&products, input.order.order.bundle.is_some(), writer.currency());
     if parts.is_empty() {
         parts.extend(Some(default_terms(input, news, writer)).filter(|text| !text.is_empty()));

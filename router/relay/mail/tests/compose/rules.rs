@@ -1,12 +1,14 @@
 //! Fees, family tickets, doors and passes in mail.
 
 use rotunda_booking::catalogue::{
-    Channels, Door, DoorValidity, Fee, GoodKind, PassDefinition, PassEntries, PassStart, Per,
+    Channels, Door, DoorValidity, Fee, GoodKind, PassDefinition, PassEntries, PassStart, Per, TermStep, Terms,
 };
 use rotunda_booking::goods::{FIRST_LINE, GoodView};
 use rotunda_booking::ids::TicketId;
+use rotunda_booking::orders::RefundState;
 use rotunda_booking::outcome::TicketStatus;
 use rotunda_booking::passes::{FIRST_NUMBER, PassView, Validity};
+use rotunda_booking::terms::ProductTerms;
 use rotunda_booking::time::ServiceDay;
 use rotunda_mail::sample::{NOW, Sample};
 
@@ -109,15 +111,16 @@ fn tickets_name_product_doors_and_the_size_of_a_family() {
         door("Grounds", DoorValidity::Day),
         door("Halls & towers", DoorValidity::Slot),
     ];
-    sample.legs[0].venue.products[0].schedule.entry_closes_minutes_before = Some(0);
+    sample.legs[0].venue.products[0].schedule.entry_closes_minutes_before = Some(12);
     let line = &mut sample.legs[0].booking.lines[0];
     (line.unit, line.choice.pax) = ("family".to_owned(), Some(4));
     let mail = english(&sample);
     assert_has(
         &mail.text,
         &[
-            "Grounds: all day\nHalls & towers: 11:00\nLatecomers are not admitted.",
-            "2 families, 8 people",
+            "Grounds: all day\nHalls & towers: 11:00\nEntry closes 12 min before the start.",
+            "at 10:48 on",
+            "2 families (8 people)",
         ],
     );
     let caption = "General admission</span><br>Grounds: all day<br>Halls &amp; towers: 11:00";
@@ -158,7 +161,7 @@ fn passes_count_towards_the_limit_of_codes() {
 
 #[test]
 fn pass_is_described_as_it_was_sold() {
-    let mut sample = with_passes(sold(), &[(TicketStatus::Valid, None)]);
+    let mut sample = with_passes(sold(), &[(TicketStatus::Valid, None); 2]);
     let terms = PassDefinition {
         venues: vec![tides().slug],
         products: vec!["general".to_owned()],
@@ -172,7 +175,12 @@ fn pass_is_described_as_it_was_sold() {
     sample.passes = vec![("three-days".to_owned(), terms)];
     assert_has(
         &english(&sample).text,
-        &["Only for: General admission.", "up to 4 people", "Bring proof"],
+        &[
+            "Only for: General admission.",
+            "up to 4 people",
+            "Bring proof",
+            "8 people",
+        ],
     );
 }
 
@@ -198,4 +206,43 @@ fn refund_of_single_tickets_lists_only_those() {
     assert_has(&english(&with_good).text, &["1 child"]);
     let second = english(&refund(with_good, 0, &[0, 1], &[])).text;
     assert!(second.contains("2 adults") && !second.contains("1 child"), "{second}");
+}
+
+#[test]
+fn gate_that_closes_at_the_start_warns_latecomers() {
+    let mut sample = sold();
+    sample.legs[0].venue.products[0].schedule.entry_closes_minutes_before = Some(0);
+    assert_has(&english(&sample).text, &["at 11:00 on", "Latecomers are not admitted."]);
+}
+
+#[test]
+fn deadlines_that_have_passed_are_left_out() {
+    let step = |until_hours_before| TermStep {
+        until_hours_before,
+        ..TermStep::default()
+    };
+    let mut sample = sold();
+    sample.legs[0].booking.terms = vec![ProductTerms {
+        product: "general".to_owned(),
+        terms: Terms {
+            refund: Some(vec![step(72)]),
+            change: Some(vec![step(72), step(2)]),
+        },
+    }];
+    assert_has(
+        &english(&sample).text,
+        &["Tickets cannot be cancelled or refunded. Changes until 2 hours"],
+    );
+}
+
+#[test]
+fn refund_to_one_of_two_payments_names_the_whole() {
+    let mut sample = sold().cancelled(0, &[], false).refunded(RefundState::Succeeded);
+    let refunds = &mut sample.order.order.state.refunds;
+    refunds.push(refunds[0].clone());
+    (refunds[1].payment, refunds[1].amount) = (1, 600);
+    assert_has(
+        &english(&sample).text,
+        &["€35.00 was paid back", "part of a refund of €41.00"],
+    );
 }

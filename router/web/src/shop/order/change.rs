@@ -294,6 +294,7 @@ impl<'a> Change<'a> {
                 (hidden(&fields))
                 button.main {
                     @match difference {
+                        0 if quote.fee.is_some() => (t!(language, "change-no-refund")),
                         0 => (t!(language, "change-free")),
                         1.. => (t!(language, "change-and-pay", amount = amount)),
                         _ => (t!(language, "change-with-refund", amount = amount)),

@@ -100,7 +100,7 @@ pub(super) fn page(visit: &Visit<'_>, purchase: &Purchase, wrong: Option<Wrong<'
                     }
                 }
             }
-            (super::terms::stated(language, purchase))
+            (super::terms::stated(visit, purchase))
             button.main {
                 @if order.due() == 0 { (t!(language, "confirm")) }
                 @else { (t!(language, "pay", amount = language.money(order.due(), purchase.currency()))) }

@@ -91,12 +91,16 @@ impl Purchase {
 }
 
 /// The terms of the order's tickets; nothing if it has neither terms nor fees.
-pub(super) fn stated(language: &Language, purchase: &Purchase) -> Markup {
-    let products: Vec<_> = purchase
-        .entries()
-        .iter()
-        .map(|entry| purchase.rules(language, entry))
-        .collect();
+pub(super) fn stated(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
+    let (language, entries) = (visit.language, purchase.entries());
+    let mut products: Vec<_> = entries.iter().map(|entry| purchase.rules(language, entry)).collect();
+    // A paid order keeps all steps: they explain why it is too late.
+    let last = entries.iter().map(|entry| entry.start().instant).max();
+    if let Some(last) = last.filter(|_| purchase.order.status != OrderStatus::Done) {
+        for product in &mut products {
+            product.drop_passed_steps(last.as_second() - visit.now.as_second());
+        }
+    }
     let paragraphs = language.terms_of_order(&products, purchase.order.bundle.is_some(), purchase.currency());
     html! {
         @for paragraph in paragraphs { p.quiet { (paragraph) } }
@@ -116,7 +120,7 @@ pub(super) fn kept_fees(language: &Language, purchase: &Purchase) -> Markup {
 pub(super) fn choices(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
     let (language, address) = (visit.language, super::address(visit, &purchase.order.id));
     let Some(terms) = &purchase.order.refund_terms else {
-        return html! { p { (t!(language, "note-too-late")) } (stated(language, purchase)) };
+        return html! { p { (t!(language, "note-too-late")) } (stated(visit, purchase)) };
     };
     let sentence = match (&terms.changes, terms.amount.amount) {
         (None, _) if terms.lines.is_empty() => Some("terms-of-used-pass"),
@@ -129,7 +133,7 @@ pub(super) fn choices(visit: &Visit<'_>, purchase: &Purchase) -> Markup {
     let amount = language.money(terms.amount.amount, purchase.currency());
     html! {
         @if let Some(id) = sentence { p { (t!(language, id, until = until, amount = amount)) } }
-        (stated(language, purchase))
+        (stated(visit, purchase))
         p.row {
             @if terms.venues.iter().any(|venue| terms.can_change(venue)) {
                 a.button href={ (address) "/change" } { (t!(language, "change")) }

@@ -136,10 +136,10 @@ fn directions(language: &Language, entry: &Entry<'_>) -> String {
     let venue = entry.venue;
     let place = [Some(&venue.name), venue.address.as_ref()].into_iter().flatten();
     let place = language.list(place.map(|text| language.isolate(text)));
-    let (day, time) = (
-        language.day(entry.start().local.date()),
-        language.time(entry.start().local.time()),
-    );
+    let closes = entry.product.and_then(|product| product.entry_closes_minutes_before);
+    let early = jiff::SignedDuration::from_mins(closes.map_or(0, i64::from));
+    let arrival = entry.start().local.saturating_sub(early);
+    let (day, time) = (language.day(arrival.date()), language.time(arrival.time()));
     match entry.is_day_pass() {
         true => t!(language, "come-on-day", place = place, day = day),
         false => t!(language, "come-at-time", place = place, day = day, time = time),

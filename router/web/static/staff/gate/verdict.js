@@ -97,7 +97,8 @@ export function outcomeOnline({ result, reason = '', admits, first, party, at, p
     : {
         unit: admits ? { name: admits.type ? undefined : admits.unit, product_name, ...admits, ...unit } : unit,
         from,
-        until,
+        // The catalogue may now close the entry earlier than the code says.
+        until: Date.parse(at ?? '') < (until ?? 0) ? undefined : until,
       };
   if (result === 'accepted') return { ...known, verdict: scan.direction === 'exit' ? 'left' : 'accepted' };
   if (result === 'duplicate') {

@@ -20,7 +20,7 @@ const current = (items = []) => items.filter(({ cancelled }) => !cancelled);
 
 /**
  * What the museums keep of a sale. A cancelled one may still have fees.
- * @param {Sale} sale
+ * @param {Omit<Sale, 'id'>} sale
  */
 export function keptOf({ status, lines, legs = [], goods = [], fees = [] }) {
   const items = status === 'cancelled' ? [] : [...(lines ?? legs.flatMap((leg) => leg.items ?? [])), ...goods];
@@ -199,7 +199,7 @@ export function exceptionForm(sold, action, close) {
       ${failure(task.error)}
       <div class="decide">
         <button type="button" onClick=${close}>${text('back')}</button>
-        <button class="main" aria-disabled=${String(task.busy)}><span>${isMove ? text('moveNow') : t('refundAmount', { amount: money(sum) })}</span></button>
+        <button class="main" aria-disabled=${String(task.busy)}><span>${isMove ? text('moveNow') : t(hasFees ? 'refundWithFees' : 'refundAmount', { amount: money(sum) })}</span></button>
       </div>`;
   }
   return () => form.view(fields, () => task.run(isMove ? move : refund), 'question');

@@ -77,7 +77,10 @@ async function load(reference) {
 }
 
 /** @param {Booking} booking */
-function linesTable({ lines, goods = [], fees = [], total }) {
+function linesTable(booking) {
+  const { lines, goods = [], fees = [], total, status, confirmed_at: soldAt } = booking;
+  // The cancellation that ends a sale does not mark its lines.
+  const ended = soldAt && status === 'cancelled' ? { cancelled: true } : {};
   /** @type {(name: unknown, line: Omit<import('../types.js').Extra, 'name'>) => unknown[]} */
   const row = (name, line) => [
     [name, line.cancelled && html` <span class="faint">(${text('status_cancelled')})</span>`],
@@ -88,12 +91,15 @@ function linesTable({ lines, goods = [], fees = [], total }) {
     html`${isolated(unitName(slot, unit))}${pax && [' · ', t('peopleCount', { n: pax })]}<br /><span class="faint">${isolated(productName(slot))}, ${slotTime(slot)}</span>`;
   const products = lines.flatMap(({ slot }) => productOf(slot) ?? []);
   const rows = [
-    ...lines.map((line) => row(visit(line), line)),
-    ...goods.map((good) => row(isolated(good.name), good)),
-    ...fees.map((fee) => row(isolated(feeName(fee.fee, fee.name, products)), fee)),
+    ...lines.map((line) => row(visit(line), { ...line, ...ended })),
+    ...goods.map((good) => row(isolated(good.name), { ...good, ...ended })),
+    // A refund returns a whole line of fees and charges the rest again, so returned lines would count fees twice.
+    ...fees
+      .filter(({ cancelled }) => !cancelled)
+      .map((fee) => row(isolated(feeName(fee.fee, fee.name, products)), fee)),
   ];
   const labels = [text('what'), `#${text('quantity')}`, `#${museum.catalogue.currency}`];
-  return table(labels, rows, { sum: [text('sum'), '', amount(total.amount)] });
+  return table(labels, rows, { sum: [text('sum'), '', amount(soldAt ? keptOf(booking) : total.amount)] });
 }
 
 /**

@@ -257,6 +257,7 @@ export default {
   ticketsEnd: 'تبطل التذاكر المردودة نهائيًا.',
   staysOwed: 'لا يوجد درج مفتوح، فيبقى المبلغ مستحقًا حتى يدفعه الشباك.',
   refundAmount: 'رد {amount}',
+  refundWithFees: 'رد {amount} مع الرسوم إن وجدت',
   refundedAmount: 'يُرد {amount}.',
   moveHow: 'تحصل التذاكر على رموز جديدة. يُحصَّل فرق السعر أو يُرد.',
   moveOneProduct: 'انقل منتجًا واحدًا في كل مرة.',

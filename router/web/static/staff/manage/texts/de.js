@@ -269,6 +269,7 @@ export default {
   ticketsEnd: 'Erstattete Tickets werden endgültig ungültig.',
   staysOwed: 'Keine Kasse ist offen. Der Betrag bleibt geschuldet, bis eine Kasse ihn auszahlt.',
   refundAmount: '{amount} erstatten',
+  refundWithFees: '{amount} und etwaige Gebühren erstatten',
   refundedAmount: '{amount} gehen zurück.',
   moveHow: 'Die Tickets bekommen neue Codes. Ein Preisunterschied wird berechnet oder erstattet.',
   moveOneProduct: 'Buchen Sie jedes Produkt einzeln um.',

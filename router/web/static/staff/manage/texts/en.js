@@ -270,6 +270,7 @@ export default {
   ticketsEnd: 'Refunded tickets stop working, and this cannot be undone.',
   staysOwed: 'No drawer is open, so the cash stays owed until a counter pays it out.',
   refundAmount: 'Refund {amount}',
+  refundWithFees: 'Refund {amount} plus any fees',
   refundedAmount: '{amount} goes back.',
   moveHow: 'The tickets get new codes. A difference in price is charged or refunded.',
   moveOneProduct: 'Move one product at a time.',

@@ -267,6 +267,7 @@ export default {
   ticketsEnd: 'Las entradas reembolsadas dejan de valer para siempre.',
   staysOwed: 'No hay caja abierta: el importe se debe hasta que una taquilla lo pague.',
   refundAmount: 'Reembolsar {amount}',
+  refundWithFees: 'Reembolsar {amount} más posibles cargos',
   refundedAmount: 'Se devuelven {amount}.',
   moveHow: 'Las entradas reciben códigos nuevos. La diferencia de precio se cobra o se devuelve.',
   moveOneProduct: 'Cambie un solo producto cada vez.',

@@ -273,6 +273,7 @@ export default {
   ticketsEnd: 'Les billets remboursés sont définitivement annulés.',
   staysOwed: 'Aucune caisse n’est ouverte : la somme reste due jusqu’à son paiement au guichet.',
   refundAmount: 'Rembourser {amount}',
+  refundWithFees: 'Rembourser {amount} et les frais éventuels',
   refundedAmount: 'Remboursement : {amount}.',
   moveHow: 'Les billets reçoivent de nouveaux codes. Une différence de prix est due ou remboursée.',
   moveOneProduct: 'Déplacez un seul produit à la fois.',

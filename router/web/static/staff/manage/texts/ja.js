@@ -256,6 +256,7 @@ export default {
   ticketsEnd: '返金したチケットは無効になり、元に戻せません。',
   staysOwed: '開いているドロワーがないため、窓口で支払うまで未払いになります。',
   refundAmount: '{amount}を返金',
+  refundWithFees: '{amount}と該当する手数料を返金',
   refundedAmount: '{amount}を返金します。',
   moveHow: 'チケットのコードは新しくなります。差額は請求または返金されます。',
   moveOneProduct: '商品ごとに変更してください。',

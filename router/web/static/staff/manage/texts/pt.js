@@ -266,6 +266,7 @@ export default {
   ticketsEnd: 'Os bilhetes reembolsados deixam de valer para sempre.',
   staysOwed: 'Não há caixa aberta: o valor fica em dívida até uma bilheteira o pagar.',
   refundAmount: 'Reembolsar {amount}',
+  refundWithFees: 'Reembolsar {amount} e eventuais taxas',
   refundedAmount: 'São devolvidos {amount}.',
   moveHow: 'Os bilhetes recebem códigos novos. A diferença de preço é cobrada ou devolvida.',
   moveOneProduct: 'Mude um produto de cada vez.',
