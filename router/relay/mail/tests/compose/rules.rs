@@ -175,13 +175,9 @@ fn pass_is_described_as_it_was_sold() {
     sample.passes = vec![("three-days".to_owned(), terms)];
     assert_has(
         &english(&sample).text,
-        &[
-            "Only for: General admission.",
-            "up to 4 people",
-            "Bring proof",
-            "8 people",
-        ],
+        &["Only for: General admission.", "up to 4 people", "Bring proof"],
     );
+    assert_has(&english(&sample).html, &["8 people"]);
 }
 
 #[test]
